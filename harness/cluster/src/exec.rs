@@ -26,10 +26,10 @@ impl Output {
     }
 }
 
-/// What a successful command has printed.
+/// Returns the stdout of a command that succeeded.
 ///
 /// # Errors
-/// The error output of a command that failed, or why it could not run.
+/// The command failed, and the error is its stderr. Or the command could not be run, and the error is the reason.
 pub fn printed(output: Result<Output, Error>) -> Result<String, String> {
     let output = output.map_err(|error| error.message)?;
     if output.success() { Ok(output.stdout) } else { Err(output.stderr.trim().to_owned()) }
@@ -49,7 +49,7 @@ impl std::fmt::Display for ContainerRef<'_> {
     }
 }
 
-/// Runs a command once, to completion. A command that fails is an [`Output`], not an error.
+/// Runs a command once, to completion. A non-zero exit code is returned in the [`Output`], and is not an error.
 ///
 /// # Errors
 /// The command could not be run, its stream closed without an exit status, or it timed out.
@@ -77,7 +77,7 @@ pub async fn exec_read_only(
     within(deadline, place, command, with_retries).await
 }
 
-/// As [`exec`], with one line of input.
+/// Like [`exec`], but writes `line` to the command's stdin.
 ///
 /// # Errors
 /// As [`exec`].

@@ -99,7 +99,8 @@ async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, S
     result.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
 }
 
-/// Opens a connection to a pod's port. The future yields the node's error if the port cannot be reached.
+/// Opens a connection to a pod's port. Returns the stream, and a future that yields the node's error message if the
+/// node cannot reach the port.
 ///
 /// # Errors
 /// Port forwarding could not be set up.

@@ -1,7 +1,7 @@
 //! Rewrites containers so that they run the stubs which the contract names in place of their images.
 //!
-//! The embedded cluster finds stubs by the names of the images that they replace. A cluster that pulls images needs
-//! the agent's image instead, with a command that runs the stub.
+//! The embedded cluster recognises the name of a replaced image and starts the stub by itself. On a cluster that pulls
+//! images, the container is changed to use the agent's image, with a command that runs the stub.
 //!
 //! A listener is a stub that only answers on its ports. Anything that needs the real program is therefore removed: the
 //! command, and probes and hooks that run a program of the image. In a container that runs to completion, a listener
@@ -21,10 +21,11 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-/// The agent's image on clusters to which the run itself supplies it. No registry can have this name (RFC 2606).
+/// The name of the agent's image when the run supplies that image to the cluster itself. The domain `.invalid` is
+/// reserved (RFC 2606), so no registry can serve an image of this name.
 pub const AGENT_IMAGE: &str = "gauntlet.invalid/gauntlet/agent:latest";
 
-/// The path of this program in containers that run it.
+/// The path of the Gauntlet binary inside containers.
 pub const PROGRAM: &str = "/gauntlet";
 
 /// The flag that makes a listener exit immediately.
@@ -33,7 +34,8 @@ pub(crate) const ENDS: &str = "--ends";
 /// The flag that makes a listener migrate the database before it exits.
 const MIGRATES: &str = "--migrates";
 
-/// The objects with every image of the contract replaced by what runs in its place.
+/// Adapts the objects to a cluster that pulls images. Each image that the contract replaces is changed to the agent's
+/// image, or to the other image that the contract names.
 pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) -> Vec<Value> {
     each_container(&mut objects, |container, context| replace(container, images, agent_image, context));
     let specs = objects
@@ -79,8 +81,8 @@ pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     objects
 }
 
-/// The ports and job roles of the listener that replaces an image; `None` if no listener replaces it. `ends` is whether
-/// the container runs to completion.
+/// Returns the ports and job roles of the listener that replaces an image, or `None` if no listener replaces it. `ends`
+/// is true for a container that runs to completion, such as an init container.
 fn as_listener(image: &Image, ends: bool) -> Option<(&[u16], &[JobPart])> {
     match &image.runs {
         ImageSource::Listener(ports) => Some((ports, &image.jobs)),
@@ -97,7 +99,8 @@ struct ContainerContext<'a> {
     named_ports: Option<&'a BTreeSet<u16>>,
     /// The pod's termination grace period.
     killed_after_seconds: u64,
-    /// Ports already used by the pod's listeners: all its containers share one address.
+    /// The ports that other listeners in the pod already use. The containers of a pod share one address, so only one of
+    /// them can bind each port.
     taken_ports: &'a mut BTreeSet<u16>,
 }
 
@@ -143,7 +146,7 @@ pub fn containers(object: &Value) -> impl Iterator<Item = &Value> {
     lists.filter_map(Value::as_array).flatten()
 }
 
-/// The lists of a pod's containers.
+/// The keys of a pod spec that hold lists of containers.
 const CONTAINERS: [&str; 2] = [INIT, "containers"];
 
 const INIT: &str = "initContainers";
@@ -173,7 +176,7 @@ pub fn names(object: &Value) -> impl Iterator<Item = &str> {
     containers(object).filter_map(|container| container["image"].as_str()).filter(|name| !name.is_empty())
 }
 
-/// The arguments that make this program a listener.
+/// Returns the arguments that make the Gauntlet binary run as a listener on these ports.
 pub fn listener(ports: &[u16]) -> Vec<String> {
     ["agent", "listener"].into_iter().map(str::to_owned).chain(ports.iter().map(u16::to_string)).collect()
 }
@@ -241,7 +244,8 @@ fn make_listener(container: &mut Value, ports: &[u16], jobs: &[JobPart], context
         if container.get(probe).is_some_and(|probe| !probe["exec"].is_null()) {
             container.remove(probe);
         }
-        // A listener binds its pod's address, which may differ from the node's. Probes of other hosts stay unchanged.
+        // A listener binds its pod's address, so a probe of a local `host` such as `127.0.0.1` may not reach it.
+        // Without `host`, the probe goes to the pod's address. Probes of other hosts stay unchanged.
         let actions =
             container.get_mut(probe).and_then(Value::as_object_mut).into_iter().flat_map(|fields| fields.values_mut());
         for action in actions.filter_map(Value::as_object_mut) {
@@ -284,7 +288,8 @@ fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: 
     }
 }
 
-/// Sets the agent's image, which may exist only on the nodes.
+/// Makes a container use the agent's image. The pull policy is `IfNotPresent`, because the image may exist only on the
+/// nodes and in no registry.
 fn run_agent(container: &mut Value, agent_image: &str) {
     container["image"] = agent_image.into();
     container["imagePullPolicy"] = "IfNotPresent".into();
@@ -294,7 +299,7 @@ fn run_agent(container: &mut Value, agent_image: &str) {
 mod tests {
     use super::*;
 
-    /// The images of a test contract, in which `runs` replaces the `runs` line of the dashboard's image.
+    /// Returns the images of a test contract, after replacing the line `runs: {stub: dashboard}` with the given text.
     fn images_with(runs: &str) -> Vec<Image> {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
         gauntlet_core::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images

@@ -23,7 +23,7 @@ pub async fn cron_job(access: &Access, namespace: &str, name: &str) -> Result<Op
     api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get CronJob {name}: {}", error_message(&e))))
 }
 
-/// A Job from a CronJob's template, with extra environment variables in its containers.
+/// Builds a Job from a CronJob's template, and adds the variables in `env` to its containers.
 ///
 /// The Job is kept after it finishes, so that its result and log can be read. It therefore has no
 /// `ttlSecondsAfterFinished`. If the CronJob has a history limit of zero, the CronJob becomes the Job's owner but not
@@ -69,7 +69,7 @@ pub async fn create(access: &Access, namespace: &str, job: Value) -> Result<(), 
     }
 }
 
-/// Creates a Job. Returns whether the namespace exists.
+/// Creates a Job. Returns `false`, and creates nothing, if the namespace does not exist.
 async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool, Error> {
     let job: Job = serde_json::from_value(job).with_context(|| "cannot build the Job")?;
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
@@ -82,7 +82,8 @@ async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool,
     }
 }
 
-/// A Job without the fields that the cluster added, ready to be created again. `None` if it does not exist.
+/// Fetches a Job and removes the fields that the cluster added, so that the Job can be created again. Returns `None` if
+/// it does not exist.
 ///
 /// # Errors
 /// An API request failed.
@@ -120,7 +121,7 @@ pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), 
         .map_err(|error| Error::harness(format!("cannot delete the job {name}: {}", error_message(&error))))
 }
 
-/// Deletes the Job of that name, waits until it is gone, and creates this one in its place.
+/// Deletes the Job named `name`, waits until it is gone, and then creates `job`.
 ///
 /// # Errors
 /// An API request failed, or the old Job was not deleted in time.
@@ -129,7 +130,8 @@ pub async fn replace(access: &Access, namespace: &str, name: &str, job: Value) -
     create(access, namespace, job).await
 }
 
-/// Like [`replace`], for healing a fault: does nothing if the namespace, and with it the deployment, was deleted.
+/// Like [`replace`], but succeeds if the namespace no longer exists. This is for healing a fault: without the
+/// namespace, there is nothing left to heal.
 ///
 /// # Errors
 /// As [`replace`].
@@ -186,10 +188,10 @@ pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, 
     })
 }
 
-/// The annotation of a CronJob that Gauntlet has suspended.
+/// The annotation that marks a CronJob as suspended by Gauntlet.
 const SUSPENDED: &str = "gauntlet.test/suspended";
 
-/// The objects, with the CronJobs of these names suspended.
+/// Suspends the CronJobs whose names are in `names`, and returns all objects.
 pub fn suspended(mut objects: Vec<Value>, names: &BTreeSet<String>) -> Vec<Value> {
     let is_named_cron_job = |object: &&mut Value| {
         object["kind"] == "CronJob" && names.iter().any(|name| object["metadata"]["name"] == *name)

@@ -1,12 +1,13 @@
-//! What a cluster provider supplies, and the Kubernetes operations that the harness needs.
+//! The interface of cluster providers, and the Kubernetes operations that the harness needs.
 //!
 //! - [`provider`]: the traits of providers and of their clusters; [`remote`]: a cluster reached through a kubeconfig
 //! - [`access`]: the API client, its retries and connection details
 //! - [`progress`]: progress reporting for waits; [`poll`]: polling for state that cannot be watched
 //! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]:
 //!   from an overlay or a chart to objects in the cluster
-//! - [`images`]: replacing a system's images with stubs; [`agent_pod`]: harness pods
-//! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: its retained volumes
+//! - [`images`]: replacing a system's images with stubs; [`agent_pod`]: Gauntlet's own pods (*harness pods*)
+//! - [`ownership`]: which objects belong to the run on a shared cluster
+//! - [`retained_volumes`]: PersistentVolumes that outlive the run's PVCs
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready; [`running`]: which containers run
 //! - [`startup`]: whether a deployment is in its steady state, and why it does not come up
@@ -25,10 +26,10 @@
 //! - [`node_agent`]: an agent on every node, for capabilities that the Kubernetes API lacks
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
 //! - [`traffic`]: network faults between pods, workloads, nodes or addresses
-//! - [`jobs`], [`volumes`], [`pvcs`]: manual Jobs; PVCs and replicas of StatefulSets; files on a PVC
+//! - [`jobs`]: manually started Jobs; [`volumes`]: PVCs and replicas of StatefulSets; [`pvcs`]: files on a PVC
 //! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
 //! - [`host`]: programs that this machine must have
-//! - [`diagnostics`]: redacted data for finding a cause
+//! - [`diagnostics`]: collecting redacted logs and objects, which help to find the cause of a failure
 
 pub mod access;
 pub mod agent_pod;

@@ -16,8 +16,9 @@ const RESOURCES: [(&str, f64); 3] = [("cpu", 1000.0), ("memory", 1.0), ("ephemer
 
 const MEBIBYTE: u128 = 1 << 20;
 
-/// Changes the pods' requests and limits as little as possible to satisfy the LimitRanges of their namespaces. The
-/// defaults of a LimitRange are usually larger, and would use up quota that the system under test needs.
+/// Changes the pods' requests and limits as little as possible to satisfy the LimitRanges of their namespaces. The pods
+/// do not simply take a LimitRange's defaults, because those are usually larger and would use up quota that the system
+/// under test needs.
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
@@ -39,7 +40,7 @@ pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value
 struct Bounds {
     min: u128,
     max: Option<u128>,
-    /// The limit of a container that names none.
+    /// The limit that a container gets if it specifies none.
     default_limit: Option<u128>,
     /// The largest ratio of limit to request, in thousandths; at least 1000.
     ratio: Option<u128>,
@@ -69,11 +70,14 @@ impl Bounds {
         bounds
     }
 
-    /// The admitted request and limit that are nearest to the given ones.
+    /// Returns the request and limit that are within the bounds and closest to the given ones.
     ///
-    /// A missing limit is filled in here, since the default limit may be below the request, and a maximum or a ratio
-    /// requires a limit. If the limit is too high for `maxLimitRequestRatio`, the request is raised, because a lower
-    /// limit could get the container killed. Even the defaults of a LimitRange may violate its ratio.
+    /// A missing limit is filled in here and not left to the API server. The default limit could be below the request
+    /// or violate the LimitRange's own ratio, and a LimitRange with a maximum or a ratio rejects a container without a
+    /// limit.
+    ///
+    /// If the limit is too high for `maxLimitRequestRatio`, the request is raised, because a lower limit could get the
+    /// container killed.
     fn nearest(&self, request: Option<u128>, limit: Option<u128>) -> (Option<u128>, Option<u128>) {
         let min_request = request.unwrap_or(0).max(self.min);
         let limit_from_ratio = self.ratio.map(|ratio| min_request * (ratio / 1000)).filter(|limit| *limit > 0);
@@ -121,7 +125,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// The resources of the last of `containers` equal containers. Items without a type are of type `Container`.
+    /// Fits a pod of `containers` identical containers, each with the resources `own`, and returns the resources of the
+    /// last container. LimitRange items without a type get the type `Container`.
     fn fitted(own: &Value, containers: usize, items: &Value) -> Value {
         let typed = |item: &Value| -> LimitRangeItem {
             let mut item = item.clone();

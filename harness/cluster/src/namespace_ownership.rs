@@ -1,5 +1,5 @@
-//! Determines which namespaces belong to a run. On a shared cluster, activity in other namespaces stays out of the
-//! report.
+//! Determines which namespaces belong to a run, so that the report leaves out activity in the other namespaces of a
+//! shared cluster.
 
 use crate::access::Access;
 use crate::ownership;

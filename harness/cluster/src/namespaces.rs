@@ -1,4 +1,4 @@
-//! Creates missing namespaces, for harness pods that stand in for other pods.
+//! Creates missing namespaces, so that one of Gauntlet's pods can run in the namespace of the pod that it imitates.
 
 use crate::access::Access;
 use crate::apply;
@@ -14,13 +14,13 @@ use std::time::Duration;
 /// Timeout for deleting a namespace; all its pods have to terminate first.
 const GONE_WITHIN: Duration = Duration::from_secs(120);
 
-/// The object of a namespace.
+/// Returns the manifest of a Namespace.
 pub fn object(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 }
 
-/// Creates the namespace if it is missing, and returns whether it did. A terminating namespace is awaited and
-/// recreated.
+/// Creates the namespace if it is missing, and returns whether it was created. If the namespace is terminating, waits
+/// until it is gone and then creates it again.
 ///
 /// # Errors
 /// An API request failed, or the namespace is still terminating after two minutes.

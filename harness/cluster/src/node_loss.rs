@@ -19,7 +19,8 @@ pub const NODES_PER_ZONE: usize = 2;
 
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 
-/// Labels the nodes of a cluster created for the run with zones of [`NODES_PER_ZONE`] nodes: `zone-1` and so on.
+/// Divides the nodes into zones of [`NODES_PER_ZONE`] nodes each, by labelling them `zone-1`, `zone-2` and so on. This
+/// is for clusters that were created for the run.
 ///
 /// # Errors
 /// An API request failed.
@@ -51,8 +52,9 @@ pub fn is_noticed(snapshot: &Snapshot, node: &str) -> bool {
     taints.into_iter().any(|taint| taint.key == UNREACHABLE && taint.effect == "NoSchedule")
 }
 
-/// Whether the pod is eventually evicted from an unreachable node, by default after five minutes. DaemonSet pods never
-/// are (kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration, "Taint based Evictions").
+/// Whether Kubernetes eventually evicts the pod from an unreachable node, which by default happens after five minutes.
+/// DaemonSet pods are never evicted (kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration, "Taint based
+/// Evictions").
 pub fn is_given_up(pod: &Pod) -> bool {
     let tolerates = |toleration: &&Toleration| {
         toleration.key.as_deref().is_none_or(|key| key.is_empty() || key == UNREACHABLE)

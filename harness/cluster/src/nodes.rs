@@ -1,4 +1,4 @@
-//! Cordon, uncordon, evict and drain, as `kubectl` does them; and node heartbeats.
+//! Cordons, uncordons and drains nodes and evicts pods, as `kubectl` does. Also reads the heartbeats of nodes.
 
 use crate::access::{Access, error_message, run_of};
 use crate::progress::{Progress, Waiting};
@@ -58,7 +58,7 @@ pub fn is_ready(snapshot: &Snapshot, node: &str) -> bool {
 /// A node's last lease renewal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Heartbeat {
-    /// RFC 3339; empty when there never was one.
+    /// The time of the last renewal, in RFC 3339 format. Empty if the lease was never renewed.
     pub renewed: String,
     /// How often a healthy node renews its lease: a quarter of the lease duration, as kubelets do.
     pub due_every: Duration,
@@ -79,13 +79,13 @@ pub async fn heartbeat(access: &Access, node: &str) -> Result<Heartbeat, Error> 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Eviction {
     Granted,
-    /// 429: a PDB does not allow it now.
+    /// A PDB does not allow the eviction now (status 429), or the pod has more than one PDB.
     Refused {
         why: String,
     },
     /// The pod no longer exists.
     Gone,
-    /// 429 from an overloaded API server, with the delay before a retry.
+    /// The API server is overloaded (status 429), and asks for a retry after the delay `again`.
     Busy {
         again: Duration,
     },
@@ -94,12 +94,12 @@ pub enum Eviction {
 /// Requests the eviction of a pod once.
 ///
 /// # Errors
-/// Any response that is not an [`Eviction`].
+/// The request failed in a way that no variant of [`Eviction`] describes.
 pub async fn evict(access: &Access, namespace: &str, pod: &str) -> Result<Eviction, Error> {
     request_eviction(access, namespace, pod, &EvictParams::default()).await
 }
 
-/// How the API would answer an eviction, in a server-side dry run: the pod stays.
+/// Requests an eviction as a server-side dry run, which returns the API server's answer without evicting the pod.
 ///
 /// # Errors
 /// As [`evict`].
@@ -147,7 +147,7 @@ fn is_refused_by_pdb(status: &kube::core::Status) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DrainOutcome {
     Empty(Drained),
-    /// The drain timed out or was given up: the remaining pods, and why their eviction was refused.
+    /// The drain timed out or gave up. `left` names the remaining pods, and says why an eviction was refused.
     Late {
         left: String,
     },
@@ -162,9 +162,9 @@ pub struct Drained {
     pub refusals: u64,
 }
 
-/// Evicts every pod from a cordoned node, and waits until they are gone. Pods of DaemonSets and mirrors of static pods
-/// stay, as with `kubectl drain --ignore-daemonsets`. After a refused eviction, the drain gives up if `is_hopeless`
-/// says so.
+/// Evicts every pod from a cordoned node, and waits until the pods are gone. DaemonSet pods and mirror pods stay, as
+/// with `kubectl drain --ignore-daemonsets`. After a refused eviction, the drain gives up early if `is_hopeless`
+/// returns true for the current state of the cluster.
 ///
 /// # Errors
 /// The API server failed or stayed overloaded, so the result says nothing about the node.
@@ -262,7 +262,7 @@ fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Err
     .hint("move these pods, or give them a controller"))
 }
 
-/// Why pods were not evicted at once.
+/// The reasons why evictions were refused in one round of requests.
 #[derive(Default)]
 struct Refusals {
     by_pdbs: Vec<String>,
@@ -270,7 +270,8 @@ struct Refusals {
     busy: Option<Duration>,
 }
 
-/// Requests each eviction that is not yet granted; a refusal does not block the others.
+/// Requests the eviction of each pod in `left`, unless it was already granted. A refusal for one pod does not stop the
+/// requests for the others.
 async fn evict_all(
     access: &Access,
     left: &[std::sync::Arc<Pod>],

@@ -8,8 +8,9 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use std::path::Path;
 
-/// Renders an overlay of the contract in `directory`. The overlay's pre-rendered copy is used if no renderer is
-/// installed. `cli_restrictor` and `settings` are the load restrictor and the chart settings from the command line.
+/// Renders one overlay of a contract. `directory` is the contract's directory. If no renderer is installed, the
+/// overlay's pre-rendered copy is used. `cli_restrictor` and `settings` are the load restrictor and the chart settings
+/// from the command line.
 ///
 /// # Errors
 /// As [`render::render`] and [`chart::render`]; or the overlay has a key that has no effect on it.
@@ -40,10 +41,10 @@ pub async fn render(
     Ok(chart::render(&path, &chart_settings(directory, overlay, settings), namespace).await?.into())
 }
 
-/// Checks the keys of the overlay at `path`.
+/// Checks that the overlay's entry in the contract has only keys that apply to the manifests at `path`.
 ///
 /// # Errors
-/// A key has no effect on this kind of manifests.
+/// The entry has `values` but is not a chart, or turns `loadRestrictor` off but is not a kustomization.
 pub fn check_keys(path: &Path, overlay: &Overlay) -> Result<(), Error> {
     let refused = |rule: &str| {
         Error::input(format!("{rule}, and {} is not one", path.display()))
@@ -65,7 +66,8 @@ pub fn in_namespace(rendered: Rendered, overlay: &Overlay) -> Rendered {
     Rendered { objects: placed.into_iter().map(|manifest| manifest.object).collect(), ..rendered }
 }
 
-/// The chart settings of the command line, with the overlay's values files before those of the command line.
+/// Returns the chart settings from the command line, with the overlay's values files added. The overlay's files come
+/// first, so that the files from the command line override them.
 pub fn chart_settings(directory: &Path, overlay: &Overlay, cli_settings: &chart::Settings) -> chart::Settings {
     let overlay_values = overlay.values.iter().map(|file| directory.join(file));
     chart::Settings { values: overlay_values.chain(cli_settings.values.clone()).collect(), ..cli_settings.clone() }

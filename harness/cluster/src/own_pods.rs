@@ -20,9 +20,9 @@ pub enum Namespaces {
     Any,
 }
 
-/// Applies pods and the objects that they need, labelled with the run. The pods come last and are fitted to the
-/// LimitRanges of their namespaces. Those that exceed a quota are tried again for up to `within`, since other pods may
-/// finish. Does not wait for the pods to run.
+/// Applies pods and the objects that they need, all with the run's label. The pods are applied last, after their
+/// resources have been fitted to the LimitRanges of their namespaces. A pod that exceeds a ResourceQuota is retried for
+/// up to `within`, since other pods may finish and free up quota. Does not wait for the pods to run.
 ///
 /// # Errors
 /// The API refused an object, or a quota had no room in time.
@@ -52,7 +52,8 @@ pub async fn create(
     }
 }
 
-/// Applies the pending pods once. The outer error means that some pods exceed a quota; only those stay pending.
+/// Tries once to apply the pending pods. Returns `Err` if some pods exceed a quota and should be retried, and leaves
+/// only those pods in `pending`. Otherwise returns `Ok` with the final result.
 async fn attempt(
     access: &Access,
     run: &str,
@@ -74,7 +75,7 @@ async fn attempt(
     }
 }
 
-/// Whether waiting can resolve all refusals.
+/// Whether all refusals come from a ResourceQuota that may have room later.
 fn only_lack_room(refusals: &[Refusal]) -> bool {
     refusals.iter().all(|refusal| lacks_room(&refusal.message))
 }

@@ -15,7 +15,8 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// A namespace name that is unique to the run and within the length limit.
+/// Returns a namespace name that is unique to the run, such as `gauntlet-4f78-network-matrix` if `what` is
+/// `network-matrix`. A name that would be too long is truncated and ends with a hash.
 pub fn name(run: &str, what: &str) -> String {
     let name = format!("gauntlet-{}-{what}", short(run));
     if name.len() <= MAX_NAME_LENGTH {
@@ -44,10 +45,11 @@ pub async fn runs(access: &Access) -> Result<BTreeSet<String>, Error> {
     Ok(found.items.iter().filter_map(run_of).map(str::to_owned).collect())
 }
 
-/// Checks that none of the namespaces exists: an existing one belongs to another user or was left by a dead run.
+/// Checks that none of the namespaces exists yet. An existing namespace belongs to another user, or was left by a run
+/// that died.
 ///
 /// # Errors
-/// The namespaces that exist, and what to do about each.
+/// Some of the namespaces exist. The error lists them, and its hints say what to do.
 pub async fn check_free(access: &Access, namespaces: &BTreeSet<String>) -> Result<(), Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let mut taken = Vec::new();
@@ -73,8 +75,8 @@ pub async fn check_free(access: &Access, namespaces: &BTreeSet<String>) -> Resul
     Err(hints.into_iter().fold(error, Error::hint))
 }
 
-/// Whether an existing object may be changed: it belongs to this run, or is in one of this run's namespaces. Objects of
-/// another run may still be in use.
+/// Whether the run may change an existing object. On a shared cluster, the object must have this run's label or be in
+/// one of this run's namespaces. The label of another run is not enough, because that run may still use the object.
 ///
 /// # Errors
 /// The object's namespace cannot be read.
@@ -102,8 +104,9 @@ pub fn namespaces(objects: &[Value]) -> BTreeSet<String> {
     objects.iter().filter_map(|object| object["metadata"]["namespace"].as_str()).map(str::to_owned).collect()
 }
 
-/// Deletes everything that belongs to the chosen runs, namespaces first, and waits until the namespaces and their
-/// retained volumes are gone. Continues after errors. Returns the deleted objects and the errors.
+/// Deletes everything that belongs to the runs whose ids `is_chosen` accepts. Namespaces are deleted first, and the
+/// function waits until they and their retained volumes are gone. Continues after errors. Returns the names of the
+/// deleted objects, and the errors.
 pub async fn remove(
     access: &Access,
     is_chosen: impl Fn(&str) -> bool + Sync,
@@ -132,7 +135,8 @@ pub async fn remove(
     (removed, errors)
 }
 
-/// Each namespace and retained volume that was deleted, or why it was not.
+/// Deletes the namespaces and their retained volumes. Returns, for each of these objects, its name or the reason why it
+/// was not deleted.
 async fn remove_namespaces(
     access: &Access,
     namespaces: Vec<Namespace>,

@@ -23,7 +23,7 @@ pub struct TimedOut<E> {
 }
 
 impl<E> TimedOut<E> {
-    /// The end of a wait whose deadline has passed.
+    /// Creates the error for a wait whose deadline has passed.
     pub(crate) fn new(waiting: &Waiting<'_>, last_seen: E) -> Self {
         Self {
             after: waiting.deadline(),
@@ -33,7 +33,8 @@ impl<E> TimedOut<E> {
         }
     }
 
-    /// The same timeout for a wait in several parts, whose total duration was `time`.
+    /// Changes the reported duration to `time`. Use this if the wait that timed out was only the last of several, and
+    /// the message should give the total time that was allowed.
     #[must_use]
     pub fn in_all(self, time: Duration) -> Self
     where
@@ -46,7 +47,8 @@ impl<E> TimedOut<E> {
 }
 
 impl<E: Display> TimedOut<E> {
-    /// Converts the timeout to a finding. `limit` is the allowed time, if the wait was longer than that.
+    /// Converts the timeout to a finding. If the wait was longer than the time that the check allows, pass the allowed
+    /// time as `limit`.
     pub fn finding(&self, limit: Option<Duration>) -> Finding {
         let last_seen = Some(self.last_seen.to_string());
         Finding::from(finding::TimedOut { after_us: micros(self.after), limit_us: limit.map(micros), last_seen })
@@ -70,7 +72,8 @@ impl<E> Display for TimedOut<E> {
     }
 }
 
-/// Polls until `poll` succeeds, at least once. Its error is reported as progress whenever it changes.
+/// Calls `poll` until it succeeds or `within` has elapsed, and at least once. The error that `poll` returns describes
+/// the current state, and is reported to `progress` whenever it changes.
 ///
 /// ```
 /// use gauntlet_cluster::{poll::poll_until, progress::Quiet};
@@ -104,7 +107,7 @@ where
 pub enum Pace {
     /// From half a second to three seconds: the slower a poll, the longer the pause.
     BackOff,
-    /// A fixed pause. Use this for cheap polls if the time until the first success is measured.
+    /// A fixed pause. Use this if polls are cheap and the caller measures how long it takes until one succeeds.
     Every(Duration),
 }
 

@@ -1,5 +1,5 @@
-//! The contract's prerequisites, created before the overlay is applied: namespaces, CRDs, certificates, Secrets,
-//! PVCs.
+//! Creates the contract's prerequisites, which must exist before the overlay is applied: namespaces, CRDs,
+//! certificates, Secrets and PVCs.
 
 use crate::access::Access;
 use crate::apply;
@@ -34,8 +34,8 @@ pub async fn create(
     Ok(())
 }
 
-/// Creates only the missing prerequisites and keys. Existing ones are in use, so their values must not change, and a
-/// namespace must keep the labels that the manifests have given it.
+/// Like [`create`], but creates only the objects and Secret keys that are missing. Existing objects are left alone:
+/// Secret values are in use and must not change, and a namespace must keep the labels that the manifests have given it.
 ///
 /// # Errors
 /// As [`create`].
@@ -70,8 +70,8 @@ fn is_secret_of(object: &Value, sourced: &SourcedSecret) -> bool {
     object["kind"] == "Secret" && metadata["namespace"] == sourced.namespace && metadata["name"] == sourced.name
 }
 
-/// Adds to an existing Secret the keys of `data` that it lacks, as the Secret's operator would after a change of the
-/// source. Existing values are kept.
+/// Adds to an existing Secret the keys of `data` that it lacks. An operator would do the same after keys were added to
+/// the Secret's source, such as a SealedSecret. Existing values are kept.
 async fn add_keys(access: &Access, sourced: &SourcedSecret, data: &Value) -> Result<(), Error> {
     let doing = || format!("cannot add keys to the Secret {}/{}", sourced.namespace, sourced.name);
     let secrets: Api<api::Secret> = Api::namespaced(access.client.clone(), &sourced.namespace);
@@ -99,7 +99,8 @@ fn all(signers: &Signers, deployment: OverlayContract<'_>, directory: &Path) -> 
     Ok(objects)
 }
 
-/// The CRDs and PVCs among the prerequisites. Creating them needs permissions that other runs do not need.
+/// Returns the CRDs and PVCs among the prerequisites. A run that has any of these needs additional permissions to
+/// create them.
 ///
 /// # Errors
 /// A file that cannot be read.
@@ -109,8 +110,8 @@ pub fn crds_and_pvcs(deployment: OverlayContract<'_>, directory: &Path) -> Resul
     Ok(objects)
 }
 
-/// A description of the prerequisites for detecting changes. It omits generated values, but includes the literal values
-/// of Secrets.
+/// Describes the prerequisites as values that can be compared to detect a change. The description omits generated
+/// values, but includes the literal values of Secrets.
 ///
 /// # Errors
 /// A file that cannot be read.
@@ -170,7 +171,7 @@ fn certificates(signers: &Signers, deployment: OverlayContract<'_>) -> Result<Se
     }
     let mut secrets = Secrets::new();
     for certificate in deployment.certificates() {
-        // Validated when the contract was parsed.
+        // Parsing the contract has already checked that the authority exists.
         let Some(issuer) = issuers.get(certificate.authority.value.as_str()) else { continue };
         let data = signers.issue(issuer, certificate)?;
         secrets.insert((certificate.namespace.value.clone(), certificate.secret.value.clone()), data);
@@ -186,8 +187,8 @@ fn values(wanted: &Secret) -> BTreeMap<String, String> {
     wanted.values.iter().map(|(key, wanted)| (key.clone(), value(wanted))).collect()
 }
 
-/// Builds the Secret that an operator would create from a source such as a SealedSecret. The Secret has `data`, and a
-/// value for each key of the source.
+/// Builds the Secret that an operator would create from a source such as a SealedSecret. The Secret has the entries of
+/// `data`, plus a value for each key of the source.
 fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Value {
     for (key, pieces) in &sourced.values {
         data.insert(key.clone(), pieces.iter().map(text).collect());
@@ -198,8 +199,8 @@ fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -
     object
 }
 
-/// The text of one piece of a Secret's value. A random piece is generated once per process, so that the Secrets of two
-/// releases agree.
+/// Returns the text of one piece of a Secret's value. A random piece is generated once per process and then reused, so
+/// that two releases of a deployment get the same Secret values.
 fn text(piece: &Piece) -> String {
     static GENERATED_VALUES: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     match piece {
@@ -212,7 +213,8 @@ fn text(piece: &Piece) -> String {
 
 /// Random hex digits. Never derived from the run's seed, so that a report does not reveal secrets.
 fn random_hex(bytes: u16) -> String {
-    // The first digit is a letter: NATS, for one, reads a variable that begins with a decimal digit as a number.
+    // The first hex digit is always a letter, because some programs, such as NATS, parse a value that begins with a
+    // decimal digit as a number.
     let byte = |at: u16| if at == 0 { rand::random_range(0xa0..=0xff_u8) } else { rand::random() };
     (0..bytes).map(|at| format!("{:02x}", byte(at))).collect()
 }

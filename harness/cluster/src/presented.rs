@@ -23,13 +23,13 @@ const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 /// Certificates in DER, the server's own first.
 pub type Chain = Vec<Vec<u8>>;
 
-/// What comes before TLS on a connection.
+/// The plain-text exchange that a protocol requires before the TLS handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TlsPreamble {
     Nothing,
-    /// A line from the server, as with NATS.
+    /// The server first sends one line, as NATS does.
     Greeting,
-    /// A request for TLS and its answer, as with PostgreSQL.
+    /// The client asks for TLS and the server agrees, as in PostgreSQL.
     Request,
 }
 

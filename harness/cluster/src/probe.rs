@@ -1,5 +1,6 @@
-//! Runs the agent's probes inside pods. One probe tries connections, and classifies each failure precisely enough to
-//! tell a denial from other errors. Other probes inspect how a container's processes are confined.
+//! Runs the agent's probes inside pods. The network probe tries to connect to targets, and classifies each failure
+//! precisely enough to tell blocked traffic from other errors. Two other probes inspect how a container's processes are
+//! confined.
 
 use crate::access::{Access, error_message};
 use crate::agent_pod;
@@ -97,8 +98,8 @@ fn answers(text: &str, targets: &[Target]) -> Result<Vec<ProbeResult>, String> {
     targets.iter().map(answer_for).collect()
 }
 
-/// Adds an ephemeral agent container to a running pod, as `kubectl debug` does: it shares only the pod's network. It
-/// cannot be removed, so it exits after `seconds`.
+/// Adds an ephemeral agent container to a running pod, as `kubectl debug` does. The new container shares only the pod's
+/// network. Ephemeral containers cannot be removed, so it exits by itself after `seconds`.
 ///
 /// # Errors
 /// The API's error message.
@@ -113,8 +114,8 @@ pub async fn add_container(
     add(access, ContainerRef { namespace, pod, container }, idle(container, image, seconds)).await
 }
 
-/// Like [`add_container`], but the new container (`place`) shares the process namespace of `target`, as with `kubectl
-/// debug --target`. `security` replaces its `securityContext`.
+/// Like [`add_container`], but the new container (`place`) shares the process namespace of the container `target`, as
+/// with `kubectl debug --target`. If `security` is given, it replaces the new container's `securityContext`.
 ///
 /// # Errors
 /// The API's error message.
@@ -147,7 +148,8 @@ async fn add(access: &Access, place: ContainerRef<'_>, added: Value) -> Result<(
     patched.map(drop).map_err(|error| error_message(&error))
 }
 
-/// The confinement of the target container's processes, read from a container [added beside](add_container_beside) it.
+/// Reads how the processes of a container are confined. `place` is the agent container that [`add_container_beside`]
+/// has added beside that container.
 ///
 /// # Errors
 /// The agent could not be run there, or could not see the processes.
@@ -155,8 +157,8 @@ pub async fn confinement(access: &Access, place: ContainerRef<'_>) -> Result<Con
     report(access, place, "confinement").await
 }
 
-/// Tries operations that the target's confinement should forbid, from a container [added beside](add_container_beside)
-/// the target, and returns the outcomes.
+/// Tries operations that a container's confinement should forbid, and returns the outcomes. `place` is the agent
+/// container that [`add_container_beside`] has added beside that container.
 ///
 /// # Errors
 /// The agent could not be run there, or could not see the processes.

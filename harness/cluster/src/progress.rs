@@ -1,4 +1,5 @@
-//! Progress reporting for waits. This crate's operations report through it and do not depend on the report format.
+//! Progress reporting for waits. This crate's operations report through the trait [`Progress`], so that they do not
+//! depend on the format of reports.
 
 use gauntlet_core::timeline::Action;
 use std::time::{Duration, Instant};
@@ -21,7 +22,7 @@ impl Progress for Quiet {
     fn note(&self, _: &str) {}
 }
 
-/// Writes progress only to the log, for callers that are unaware of the wait.
+/// Writes progress only to the debug log. This is for internal waits that are not shown to the user.
 pub struct Logged;
 
 impl Progress for Logged {
@@ -65,7 +66,7 @@ impl<'a> Waiting<'a> {
         }
     }
 
-    /// When to give up.
+    /// The moment at which the wait times out.
     pub fn until(&self) -> tokio::time::Instant {
         tokio::time::Instant::from_std(self.started + self.deadline)
     }
@@ -75,7 +76,7 @@ impl<'a> Waiting<'a> {
         self.reported.as_ref().map_or("nothing yet", |(reported, _)| reported)
     }
 
-    /// What is awaited.
+    /// Describes the awaited condition, as in `an election`.
     pub(crate) fn what(&self) -> &str {
         &self.what
     }

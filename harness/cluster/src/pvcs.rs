@@ -1,5 +1,5 @@
-//! Accesses files on a PersistentVolumeClaim through a short-lived harness pod. The pod is deleted after one command,
-//! since most PVCs can be mounted on only one node at a time and the system needs the PVC next.
+//! Accesses files on a PersistentVolumeClaim through a short-lived agent pod. The pod is deleted after one command,
+//! because most PVCs can be mounted on only one node at a time, and the system under test will need the PVC again.
 
 use crate::access::{Access, RUN_LABEL, error_message};
 use crate::exec::{self, ContainerRef};
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Where the harness pod mounts the PVC.
+/// The path at which the agent pod mounts the PVC.
 pub const MOUNT: &str = "/backup";
 
 /// The value of the agent label on these pods.
@@ -26,24 +26,25 @@ const ROLE: &str = "pvc-access";
 /// The read-only subcommands of `agent dataset`.
 const READ_ONLY: [&str; 2] = ["files", "digest"];
 
-/// Other pods may have to unmount the PVC first.
+/// How long the agent pod may take to start. Other pods may have to unmount the PVC first.
 const RUNS_WITHIN: Duration = Duration::from_secs(120);
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// A PVC, with all the settings that are needed to mount it in a harness pod, even from another Gauntlet process.
+/// A PVC, with all the settings that are needed to mount it in an agent pod. It can be serialized, so that another
+/// Gauntlet process can access the PVC too.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pvc {
     pub namespace: String,
     pub pvc: String,
     /// The image of the agent.
     pub image: String,
-    /// The run label of the pod.
+    /// The id of the run, with which the agent pod is labelled.
     pub run: String,
-    /// The `securityContext` of the pods that write to the PVC, so that the harness pod runs as the same user.
+    /// The `securityContext` of the pods that write to the PVC. The agent pod uses it to run as the same user.
     pub security: Value,
-    /// The node of a pod that has the PVC mounted.
+    /// The node on which another pod has the PVC mounted, if any. The agent pod then runs on the same node.
     pub node: Option<String>,
 }
 
@@ -63,8 +64,9 @@ impl Pvc {
         output.map_err(|error| error.doing(doing()))
     }
 
-    /// Deletes the pods that interrupted commands of the run left in the namespace. They keep a `ReadWriteOnce` volume
-    /// attached to their node. No command may be in progress.
+    /// Deletes the agent pods that interrupted calls of [`Pvc::run_dataset_command`] have left in the namespace. Such
+    /// pods keep a `ReadWriteOnce` volume attached to their node. Do not call this while a command is in progress,
+    /// because that command's pod would be deleted too.
     ///
     /// # Errors
     /// An API request failed, or a pod does not terminate.
@@ -133,8 +135,8 @@ impl Pvc {
         });
         container["volumeMounts"] = json!([{"name": "pvc", "mountPath": MOUNT}]);
         if self.security["runAsUser"] == 0 {
-            // A program that runs as root may leave files that other users own. To access them, give root back
-            // `DAC_OVERRIDE`, which it has by default.
+            // A program that runs as root may leave files that other users own. The agent's container drops all
+            // capabilities, so add back `DAC_OVERRIDE`, which lets root access such files.
             container["securityContext"]["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);
         }
         json!({

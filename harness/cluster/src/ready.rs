@@ -30,7 +30,8 @@ pub fn find<'a, K: ResourceExt>(objects: &'a [Arc<K>], (namespace, name): Namesp
     objects.iter().find(|object| object.name_any() == name && object.namespace().as_deref() == Some(namespace))
 }
 
-/// The `ready` and `wanted` pods of a serving workload, or `None` if the object has not been seen or reconciled.
+/// Returns the numbers of ready and of desired pods of a long-running workload, or `None` if the snapshot lacks the
+/// object or its status.
 pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot) -> Option<(i32, i32)> {
     match kind {
         "Deployment" => {
@@ -86,7 +87,7 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
     }
 }
 
-/// Whether the workload of that kind and name runs the pod, by the pod's owners.
+/// Whether the pod belongs to the workload of this kind and name, judging by the pod's owner references.
 pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName<'_>) -> bool {
     if pod.metadata.namespace.as_deref() != Some(namespace) {
         return false;
@@ -102,7 +103,8 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
     }
 }
 
-/// The [group](bare_pods::group_name) of a long-running pod that no built-in controller of Kubernetes manages.
+/// Returns the name of the pod's [group](bare_pods::group_name), such as `web-pods` for `web-x7k2p`. Only long-running
+/// pods that no built-in controller of Kubernetes manages have a group.
 fn group_of(pod: &Pod) -> Option<String> {
     let is_managed = pod.owner_references().iter().any(|owner| {
         ["v1", "apps/v1", "batch/v1"].contains(&owner.api_version.as_str())
@@ -119,7 +121,7 @@ pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot
     let is_run_by_workload =
         |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
     let has_no_owner = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
-    // A CronJob owns its pods only through Jobs with arbitrary names, so ownership is checked only for serving
+    // A CronJob owns its pods only through Jobs with arbitrary names, so ownership is checked only for long-running
     // workloads.
     let is_own_pod = |pod: &Arc<Pod>| !workload.kind.is_serving() || has_no_owner(pod) || is_run_by_workload(pod);
     let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_own_pod(pod));
@@ -207,7 +209,8 @@ pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item 
         .filter_map(|state| state.terminated.as_ref())
 }
 
-/// The pod's name, with a container's last termination if there is one.
+/// Returns the pod's name, followed by the last termination of one of its containers if there is one, as in
+/// `api-0 (main: Error with exit code 3)`.
 pub fn named_with_end(pod: &Pod) -> String {
     let statuses = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
     let mut ends = statuses.filter_map(|status| {

@@ -1,7 +1,9 @@
-//! Finds and runs the renderers: kustomize, kubectl's kustomize and Helm. Reads manifests and rendered copies.
+//! Finds and runs the renderers: kustomize, kubectl's kustomize and Helm. Also reads plain manifests, and the
+//! pre-rendered copies of overlays that are used if no renderer is installed.
 //!
 //! - [`chart`]: Helm charts
-//! - `kustomize`: kustomizations; [`references`]: what they name; `helm_charts`: their charts, in a [`mirror`]
+//! - `kustomize`: kustomizations; [`references`]: the files that a kustomization refers to
+//! - `helm_charts`: kustomizations with `helmCharts`; [`mirror`]: the temporary copy in which they are rendered
 //! - [`tools`]: recognizes input for tools that Gauntlet does not run
 //! - `downloads`: the error for a chart or a base that cannot be fetched; `git`: how kustomize fetches bases
 //!
@@ -34,10 +36,10 @@ pub const OLDEST_KUBECTL: (u32, u32) = (1, 27);
 /// The files that make a directory a kustomization.
 pub const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// The annotation by which a mutant sets its load restrictor.
+/// The annotation with which a [`mutant`] turns kustomize's load restrictor off.
 const RESTRICTOR_ANNOTATION: &str = "gauntlet.test/load-restrictor";
 
-/// How a user turns the load restrictor off.
+/// The hint that tells a user how to turn kustomize's load restrictor off.
 pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of the repository: \
     --load-restrictor LoadRestrictionsNone, or `loadRestrictor: LoadRestrictionsNone` in the contract's overlay";
 
@@ -45,7 +47,7 @@ pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to
 pub(crate) const TO_NEED_LESS: &str =
     "look for YAML aliases or loops that multiply, or render it yourself and name the result";
 
-/// Whether a path is a kustomization, which takes a program to render.
+/// Whether a path is a directory with a kustomization file.
 pub fn is_kustomization(path: &Path) -> bool {
     kustomization_of(path).is_some()
 }
@@ -108,7 +110,7 @@ impl From<NotRendered> for Error {
     }
 }
 
-/// Where the objects of an overlay come from.
+/// The program that has rendered an overlay, or the file from which its objects were read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Renderer {
     Kustomize {
@@ -121,7 +123,7 @@ pub enum Renderer {
         version: String,
         chart: Arc<Package>,
     },
-    /// A manifest that needs no rendering, or the copy in the repository.
+    /// A manifest file that needs no rendering, or the pre-rendered copy of an overlay.
     File(PathBuf),
 }
 
@@ -143,7 +145,7 @@ impl std::fmt::Display for Renderer {
     }
 }
 
-/// An overlay as objects.
+/// The objects of a rendered overlay.
 #[derive(Debug)]
 pub struct Rendered {
     pub objects: Vec<Value>,
@@ -202,7 +204,8 @@ pub fn read(path: &Path) -> Result<Rendered, Error> {
     Ok(Rendered { objects: parse(&path.display().to_string(), &text_of(path)?)?, by: Renderer::File(path.to_owned()) })
 }
 
-/// Reads objects; `name` is what messages call the text. Hooks of Argo CD get their generated names.
+/// Parses YAML text into objects. `name` identifies the text in error messages. An Argo CD hook that has only a
+/// `generateName` is given a name.
 ///
 /// # Errors
 /// The text is not YAML, or one of its documents is not a Kubernetes object.
@@ -225,7 +228,7 @@ pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     }
 }
 
-/// The program that renders on this machine.
+/// Finds the program that renders kustomizations on this machine: kustomize, or else kubectl.
 ///
 /// # Errors
 /// Why neither kustomize nor kubectl can be used.

@@ -1,4 +1,5 @@
-//! Volumes that were provisioned for a run's PVCs and would outlive them, because their reclaim policy is `Retain`.
+//! Removes the volumes that were provisioned for a run's PVCs and would outlive them, because their reclaim policy is
+//! `Retain`.
 //!
 //! These volumes have no run label. Changing their policy to `Delete` makes their provisioner remove them with their
 //! data.
@@ -26,7 +27,7 @@ pub async fn stop_retaining(access: &Access, namespaces: &[Namespace]) -> Vec<Re
     volumes.retain(|volume| namespaces.iter().any(|namespace| is_retained_for(volume, namespace)));
     let mut results = Vec::new();
     for volume in volumes {
-        // With its UID, the patch does not apply to a replacement of the same name.
+        // The patch includes the UID, so that it cannot change a newer volume of the same name.
         let change = json!({"metadata": {"uid": volume.uid()}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}});
         let changed = api.patch(&volume.name_any(), &PatchParams::default(), &Patch::Merge(change)).await;
         results.push(changed.map_err(|error| not_removed_error(&volume, &error_message(&error))));
@@ -60,9 +61,9 @@ fn is_provisioned_for(volume: &str, pvc_uid: &str) -> bool {
     !pvc_uid.is_empty() && volume.contains(pvc_uid)
 }
 
-/// Whether a retained volume was provisioned for a PVC in this namespace. A volume that is older than the namespace
-/// comes from an earlier namespace of the same name. A volume from the run's manifests was not provisioned, whatever
-/// its fields say.
+/// Whether the volume has the policy `Retain` and was provisioned for a PVC in this namespace. A volume that is older
+/// than the namespace does not count, because it comes from an earlier namespace of the same name. A volume with a run
+/// label does not count either, because it was created from manifests and not by a provisioner.
 fn is_retained_for(volume: &PersistentVolume, namespace: &Namespace) -> bool {
     let Some((spec, pvc)) = volume.spec.as_ref().and_then(|spec| Some((spec, spec.claim_ref.as_ref()?))) else {
         return false;

@@ -6,13 +6,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use std::collections::BTreeSet;
 
-/// Identifies the current run of the container that has this status.
+/// Identifies the current instance of a container, so that a later restart can be detected.
 pub fn instance(status: &ContainerStatus) -> Instance {
     let since_ms = since(status).and_then(|at| u64::try_from(at.0.as_millisecond()).ok());
     Instance { id: status.container_id.clone(), restarts: status.restart_count, since_ms }
 }
 
-/// When the container last ended or, if it never has, when it started.
+/// Returns the time at which the container last terminated or, if it never has, the time at which it started.
 fn since(status: &ContainerStatus) -> Option<&Time> {
     let states = [&status.state, &status.last_state].into_iter().flatten();
     let ended = states.filter_map(|state| state.terminated.as_ref()?.finished_at.as_ref()).next();
@@ -36,7 +36,8 @@ pub fn containers(pod: &Pod) -> Vec<(String, Instance)> {
     created.map(|status| (name(&status.name), instance(status))).collect()
 }
 
-/// The names of the pods in which these restarts happened. A restart names its container as [`containers`] does.
+/// Returns the names of the pods in which these restarts happened. `Restart::pod` is either `pod` or `pod/container`,
+/// as in [`containers`].
 pub fn pods(restarts: &[Restart]) -> BTreeSet<String> {
     restarts.iter().map(|restart| restart.pod.split('/').next().unwrap_or_default().to_owned()).collect()
 }

@@ -25,15 +25,15 @@ const POD_ERRORS: [&str; 21] = [
     "unable to find user",
     "no users found",
     "no groups found",
-    // A mount that does not fit what is at its path.
+    // A mount that conflicts with its mount point, such as a file mounted over a directory.
     "not a directory",
     "is a directory",
     "cannot be mounted because",
     "/dev/null: no such file",
-    // Limits within which no process starts.
+    // A memory limit that is too low for any process to start.
     "oom-killed",
     "memory limit",
-    // Settings that the kernel does not know.
+    // Sysctls that the kernel does not know or does not allow.
     "write sysctl",
     "write /proc/sys",
     "open /proc/sys",
@@ -45,7 +45,7 @@ pub fn of_node(pod: &Pod) -> Option<Error> {
     of_node_since(pod, Timestamp::MAX)
 }
 
-/// As [`of_node`], but also covers a container that is running again, if its previous attempt was refused at or after
+/// Like [`of_node`], but also reports a container that is running now, if the runtime failed to start it at or after
 /// `since`.
 pub fn of_node_since(pod: &Pod, since: Timestamp) -> Option<Error> {
     let (container, message) = refusals(pod, since).find(|(_, message)| !is_caused_by_pod(message))?;
@@ -57,15 +57,15 @@ pub fn has_mistake(pod: &Pod) -> bool {
     refusals(pod, Timestamp::MAX).any(|(_, message)| is_caused_by_pod(message))
 }
 
-/// The node's error for a pod sandbox, from the text that says why the pod is not ready. Only Events report such
-/// errors.
+/// Returns an error if the node has failed to create a pod's sandbox. `why` is the text that explains why the pod is
+/// not ready. It must include the message of the pod's Event, because only Events report sandbox errors.
 pub fn of_sandbox(why: &str) -> Option<Error> {
     let is_waiting = why.contains("ContainerCreating") && why.contains("Failed to create pod sandbox");
     (is_waiting && !is_caused_by_pod(why)).then(|| error("the pod's sandbox", why))
 }
 
 fn error(what: &str, message: &str) -> Error {
-    // The layers above the runtime each add a prefix.
+    // Drop the prefixes that the kubelet and containerd add to the OCI runtime's message.
     let reason = message.split_once("OCI runtime create failed: ").map_or(message, |(_, reason)| reason);
     Error::harness(format!("the node's runtime could not create {what}: {}", reason.trim_end_matches(": unknown")))
 }

@@ -1,4 +1,5 @@
-//! Reads the objects of an S3 server in a pod. It uses port forwarding, and so cannot reach any other server.
+//! Reads the objects of an S3 server that runs in a pod. All requests go through port forwarding to that pod, so they
+//! cannot reach any other server.
 
 use crate::access::Access;
 use crate::forward::{self, Port};
@@ -111,7 +112,8 @@ impl Server {
         is_complete.then_some(document).ok_or_else(|| Error::harness(format!("{} sent no {root}", self.port())))
     }
 
-    /// `query` is encoded and sorted.
+    /// Sends a signed GET request, and returns the response's body. `query` must already be percent-encoded and sorted
+    /// by name, as the signature requires.
     async fn get(&self, access: &Access, path: &str, query: &str) -> Result<Vec<u8>, Error> {
         let path = format!("/{}", utf8_percent_encode(path, ESCAPED_IN_PATH));
         let request = self.credentials.request(&path, query, Timestamp::now());
@@ -131,7 +133,8 @@ impl Server {
 }
 
 impl Credentials {
-    /// A GET request signed with AWS Signature Version 4, for the host that port forwarding names.
+    /// Builds a GET request that is signed with AWS Signature Version 4. The signed host is `localhost`, which is the
+    /// `Host` header that [`forward::send`] sets.
     fn request(&self, path: &str, query: &str, now: Timestamp) -> http::request::Builder {
         const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";
         let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();

@@ -11,7 +11,7 @@ use gauntlet_core::Error;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// What a passed self-test has shown.
+/// The message that describes what a successful self-test has verified.
 pub const PROOF: &str = "a pod started, wrote to a volume, watched the API, resolved a name and reached a Service";
 
 /// The pod uses an existing namespace, because a new one would take seconds to delete.
@@ -24,7 +24,7 @@ const MOUNT: &str = "/volume";
 /// Longer than the agent's own timeout for a step, so that the agent can report which step failed.
 const ENDS_WITHIN: Duration = Duration::from_secs(180);
 
-/// What the pod writes to.
+/// The kind of volume that the self-test's pod writes to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Volume {
     EmptyDir,
@@ -42,10 +42,10 @@ impl Volume {
     }
 }
 
-/// Runs the pod on a cluster that has no other users, and removes it if it has succeeded.
+/// Runs the self-test's pod, and removes it again if it has succeeded. The cluster must have no other users.
 ///
 /// # Errors
-/// The step that failed, or why the pod did not run.
+/// A step of the test failed, or the pod did not run. The error says which.
 pub async fn run(cluster: &dyn Cluster, view: &View, volume: Volume, progress: &dyn Progress) -> Result<(), Error> {
     let access = cluster.access();
     let mut objects = supporting_objects(volume);
@@ -60,7 +60,8 @@ pub async fn run(cluster: &dyn Cluster, view: &View, volume: Volume, progress: &
     test.await.map_err(|error| error.doing("the cluster has failed its self-test"))
 }
 
-/// The result of the pod once it has finished. Until then, the outer error describes its state.
+/// Returns `Ok` with the test's result once the pod has finished. Until then, returns `Err` with a description of the
+/// pod's state.
 fn outcome(snapshot: &Snapshot) -> Result<Result<(), Error>, String> {
     let pod = ready::find(&snapshot.pods, (NAMESPACE, NAME)).ok_or("its pod does not exist")?;
     if let Some(error) = runtime_error::of_node(pod) {

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
-/// The pods that were seen last, by namespace and name.
+/// The latest observation of each pod, by namespace and name.
 pub type Pods = BTreeMap<(String, String), PodObservation>;
 
 pub fn pods(snapshot: &Snapshot) -> Pods {

@@ -86,8 +86,8 @@ impl Signers {
         Ok(data)
     }
 
-    /// The data of the same secret with a new key and certificate from the same authority;
-    /// `None` if the certificate was not issued here.
+    /// Issues a replacement for the certificate `pem`, with a new key and from the same authority, and returns the data
+    /// for its Secret. Returns `None` if `pem` was not issued through these `Signers`.
     ///
     /// # Errors
     /// As [`Issuer::issue`].

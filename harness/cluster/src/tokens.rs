@@ -27,7 +27,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// How long a token is valid: longer than any run takes.
 const VALID_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// How long ago a token was issued, so that the clock of a validator may be behind.
+/// How far a token's issue time is backdated, so that the token is valid even if the validator's clock is behind.
 const ISSUED_AGO: Duration = Duration::from_secs(2 * 3600);
 
 /// The size in bytes of each of a signature's two integers.
@@ -58,7 +58,7 @@ impl Keys {
 
     /// The public key as a JSON Web Key Set.
     pub fn published(&self) -> String {
-        // An uncompressed point: a byte that says so, and its two coordinates.
+        // The public key is an uncompressed curve point: one format byte, followed by the two coordinates.
         let point = &self.0.der_bytes()[1..];
         let (x, y) = point.split_at(point.len() / 2);
         let key = json!({"kty": "EC", "crv": "P-256", "alg": "ES256", "use": "sig", "kid": "gauntlet",
@@ -78,7 +78,7 @@ impl Keys {
 /// Signs the tokens of one entry of a contract's `tokens`.
 pub struct Signer<'a> {
     entry: &'a Token,
-    /// The shared secret; without one, this process's [`own`] key signs.
+    /// The shared secret that signs the tokens. If there is none, they are signed with this process's [`own`] key.
     secret: Option<Vec<u8>>,
 }
 
@@ -189,8 +189,8 @@ fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
     object.get_mut("data").and_then(Value::as_object_mut).into_iter().flat_map(|data| data.values_mut())
 }
 
-/// An Envoy configuration with these keys in place of those at `address`; `None` if it fetches none from there. The
-/// result is JSON, which is also YAML.
+/// Rewrites an Envoy configuration so that it has the key set `jwks` inline, and no longer fetches keys from `address`.
+/// Returns `None` if the configuration fetches no keys from there. The result is JSON, which is also valid YAML.
 fn with_keys(text: &Value, address: &str, jwks: &str) -> Option<String> {
     let text = text.as_str().filter(|text| text.contains(REMOTE) && text.contains(address))?;
     let mut configuration: Value = yaml::parse("configuration", text).ok()?;
@@ -201,7 +201,8 @@ fn with_keys(text: &Value, address: &str, jwks: &str) -> Option<String> {
 const REMOTE: &str = "remote_jwks";
 const LOCAL: &str = "local_jwks";
 
-/// Replaces the address by the inline keys. Returns the number of replacements.
+/// Replaces each `remote_jwks` that points to `address` with a `local_jwks` that contains `jwks`. Returns the number of
+/// replacements.
 fn replace(value: &mut Value, address: &str, jwks: &str) -> usize {
     let has_address = value[REMOTE]["http_uri"]["uri"] == address;
     match value {

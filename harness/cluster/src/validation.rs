@@ -22,12 +22,13 @@ pub trait Validator: Send + Sync {
     async fn answers(&self, objects: &[Value], version: Option<Kubernetes>) -> Answers;
 }
 
-/// Kinds that others depend on, in the order in which they are created.
+/// The kinds that other objects depend on. They are created first, in these two stages.
 const EARLY_STAGES: [&[&str]; 2] =
     [&["Namespace", "CustomResourceDefinition"], &["PriorityClass", "RuntimeClass", "StorageClass"]];
 
-/// Kinds that are only dry-run. If such objects existed, the server would call pods that do not run. Or it would refuse
-/// other objects, either because a controller is missing or at random, depending on timing.
+/// Kinds that are submitted only as a dry run, because real objects of these kinds would disturb the validation of the
+/// others. For example, a webhook would make the server call a pod that does not run, and a ResourceQuota would make it
+/// refuse objects because no quota controller runs. Other kinds would cause refusals that depend on timing.
 const DRY_RUN_KINDS: [&str; 6] = [
     "APIService",
     "LimitRange",
@@ -37,7 +38,8 @@ const DRY_RUN_KINDS: [&str; 6] = [
     "ValidatingWebhookConfiguration",
 ];
 
-/// How many requests are sent at once. The server delays a request by two seconds if its CRD was just created.
+/// How many requests are sent concurrently. The number is high because the server delays each request for a custom
+/// resource by two seconds if the resource's CRD was just created.
 const AT_ONCE: usize = 64;
 
 /// Submits the objects, and returns the server's answer for each. The Namespaces and RuntimeClasses that the objects
@@ -65,7 +67,7 @@ pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
         if current == Some(0) {
             kinds = discover(access).await?;
             for object in assumed_objects(objects) {
-                // An invalid name is reported for the objects that use it.
+                // Ignore a refusal here. If the name is invalid, the objects that use it are refused too.
                 let _ = submit(access, &kinds, &object).await?;
             }
         }
@@ -175,7 +177,8 @@ async fn define(access: &Access, url: &str, definition: &Value) -> Result<Option
     })
 }
 
-/// The stored object, or the status code and the message of a refusal.
+/// Sends an object to the API server. Returns the object as the server stores it, or the status code and message with
+/// which the server refuses it.
 async fn send(
     access: &Access,
     method: http::Method,

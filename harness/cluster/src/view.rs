@@ -40,7 +40,7 @@ pub struct View {
     _watches: JoinSet<()>,
 }
 
-/// What a view showed at one moment.
+/// The contents of a [`View`] at one moment.
 #[derive(Debug, Default, Clone)]
 pub struct Snapshot {
     pub pods: Vec<Arc<Pod>>,
@@ -114,7 +114,8 @@ impl View {
         );
     }
 
-    /// Checks that the watches have caught up with the API: each interrupted watch resumes on its own schedule.
+    /// Checks that all watches have caught up with the API server. After an interruption, each watch reconnects at a
+    /// different time, so some may still be behind.
     ///
     /// # Errors
     /// A watch is behind, or an API request failed.
@@ -134,16 +135,16 @@ impl View {
         Ok(())
     }
 
-    /// Notified at every change.
+    /// Returns a receiver that is notified whenever a watched object changes.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.changed.clone()
     }
 
-    /// Waits until `condition` returns a value; its error is the last seen state. It is evaluated at every change, and
-    /// once a second because it may depend on time.
+    /// Waits until `condition` returns `Ok`. Until then, the condition's `Err` describes the current state. The
+    /// condition is evaluated at every change, and also once a second because it may depend on time.
     ///
     /// # Errors
-    /// The deadline passed: what was awaited, and what was last seen.
+    /// The deadline passed. The error says what was awaited, and what was last seen.
     pub async fn until<T: Send>(
         &self,
         what: &str,
@@ -154,7 +155,8 @@ impl View {
         self.wait_for(what, deadline, progress, condition).await.map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// Like [`Self::until`], for callers that record the timeout as a result.
+    /// Like [`Self::until`], but returns a [`TimedOut`], for callers that record a timeout as a test result and not as
+    /// an error.
     ///
     /// # Errors
     /// The deadline passed.
@@ -192,7 +194,8 @@ impl View {
                         Ok(()) => return,
                         Err(lacking) => waiting.seen(&lacking),
                     }
-                    // The sender lives in the watches of this view.
+                    // `changed` cannot fail, because the view's watches hold the sender. A timeout just causes the next
+                    // evaluation.
                     let _ = tokio::time::timeout(Duration::from_secs(1), changes.changed()).await;
                 }
             };
@@ -203,14 +206,15 @@ impl View {
     }
 }
 
-/// The harness's watch configuration: the server closes a watch after 20 s, and one that is silent for 25 s is
-/// restarted, so that a dead connection is noticed before a wait on it times out.
+/// Returns the configuration for all of Gauntlet's watches. The server closes a watch after 20 s, and the client
+/// restarts a watch that has been silent for 25 s. A dead connection is therefore noticed before it makes a wait time
+/// out.
 pub fn watches() -> watcher::Config {
     watcher::Config::default().timeout(20)
 }
 
-/// Exponential backoff for a failing watch, capped at 5 s so that a restarted API server, which the run is then waiting
-/// for, is noticed soon.
+/// Exponential backoff for a failing watch. It is capped at 5 s, so that a run that waits for the API server to restart
+/// notices the restart soon.
 struct Pauses(Duration);
 
 impl Pauses {
@@ -269,7 +273,8 @@ where
     store
 }
 
-/// Every version of every pod, also the last one before its deletion, which snapshots may miss.
+/// Streams every version of every pod. This includes a pod's last version before its deletion, which snapshots may
+/// miss.
 pub fn pod_changes(access: &Access) -> BoxStream<'static, Pod> {
     let pods = watch_kind(access.client.clone(), ApiResource::erase::<Pod>(&())).filter_map(|event| async move {
         match typed::<Pod>(event).inspect_err(|error| tracing::warn!(error, "a pod cannot be read")).ok()? {

@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::json;
 
-/// How many replicas a StatefulSet is to have.
+/// Returns the desired number of replicas of a StatefulSet.
 ///
 /// # Errors
 /// The API request failed.

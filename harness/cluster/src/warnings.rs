@@ -1,5 +1,5 @@
-//! The `Warning` headers of API responses, which `kubectl` prints and the kube crate drops: deprecated APIs, Pod
-//! Security violations, and on embedded clusters fields without effect.
+//! Collects the `Warning` headers of API responses, which `kubectl` prints but the kube crate drops. They report
+//! deprecated APIs, Pod Security violations and, on embedded clusters, fields that have no effect.
 
 use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Response, header};
@@ -25,7 +25,8 @@ impl Warnings {
     }
 }
 
-/// The text of a header `299 AGENT "TEXT"` (RFC 7234, section 5.5). Kubernetes uses no other code; proxies do.
+/// Extracts `TEXT` from a header of the form `299 AGENT "TEXT"` (RFC 7234, section 5.5). Headers with other codes are
+/// ignored, because they come from proxies and not from Kubernetes.
 fn text(header: &str) -> Option<String> {
     let (_agent, quoted) = header.strip_prefix("299 ")?.split_once(' ')?;
     let mut characters = quoted.strip_prefix('"')?.chars();
@@ -39,7 +40,7 @@ fn text(header: &str) -> Option<String> {
     }
 }
 
-/// The middleware that fills the [`Warnings`] of those requests that carry them.
+/// A middleware that copies a response's warnings into the request's [`Warnings`] extension, if the request has one.
 pub(crate) struct WarningService<S>(pub S);
 
 impl<S, Sent, Received> Service<Request<Sent>> for WarningService<S>

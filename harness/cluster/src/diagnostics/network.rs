@@ -15,7 +15,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 /// The maximum number of names that each pod resolves.
 const MAX_NAMES: usize = 24;
 
-/// Works with the tools of any small image; missing tools are skipped.
+/// Prints a pod's network state, and resolves the DNS names that it gets as arguments. Small images lack many tools, so
+/// the script has fallbacks for `ip` and `getent`.
 const SCRIPT: &str = r##"
 echo "# resolv.conf"; cat /etc/resolv.conf
 echo "# addresses"; ip address 2>/dev/null || cat /proc/net/fib_trie
@@ -28,7 +29,8 @@ wait
 echo "# connections"; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null
 "##;
 
-/// Returns a task for each running pod, which writes one file. Other pods are reported as missing.
+/// Returns one task for each running pod. The task writes the pod's network state to a file. Pods that are not running
+/// are recorded in `sink` as missing.
 pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let names = names(found);
     for pod in pods {
@@ -62,7 +64,8 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
     pod_tasks.collect()
 }
 
-/// The DNS names of the API server and every Service, as used from other namespaces.
+/// Returns the DNS names of the API server and of the Services, in a form that resolves from any namespace, such as
+/// `web.shop.svc`.
 fn names(found: &Found) -> Vec<String> {
     let name = |service: &Value| {
         let metadata = &service["metadata"];

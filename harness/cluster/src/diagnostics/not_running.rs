@@ -14,7 +14,7 @@ pub fn not_running(pod: &Pod) -> Option<String> {
     Some(format!("not running ({})", reason.unwrap_or_else(|| "no status".to_owned())))
 }
 
-/// Containers that never started, and why.
+/// Returns the name of each container that has never started, with the reason.
 pub fn never_started(pod: &Pod) -> Vec<(String, String)> {
     let status = pod.status.clone().unwrap_or_default();
     let spec = pod.spec.clone().unwrap_or_default();
@@ -30,7 +30,7 @@ pub fn never_started(pod: &Pod) -> Vec<(String, String)> {
     absent.collect()
 }
 
-/// The expected members of a StatefulSet that have no pod.
+/// Returns the names of the pods that a StatefulSet should have but that are not among `pods`, such as `db-1`.
 pub fn without_pod(workload: &str, replicas: u32, pods: &[&Pod]) -> Vec<String> {
     let names: Vec<String> = pods.iter().map(|pod| pod.name_any()).collect();
     (0..replicas).map(|number| format!("{workload}-{number}")).filter(|name| !names.contains(name)).collect()

@@ -8,20 +8,20 @@ use kube::api::{Api, DynamicObject, ListParams};
 use kube::discovery::{ApiResource, Scope as Reach, verbs};
 use serde_json::Value;
 
-/// Kinds that change with every heartbeat or repeat others.
+/// Kinds that are not collected, because they change with every heartbeat or only repeat information from other kinds.
 const UNINTERESTING: [&str; 2] = ["Lease", "ComponentStatus"];
 
 /// The `place` of cluster-scoped objects.
 const CLUSTER: &str = "cluster";
 
-/// Cluster-scoped kinds that affect all pods.
+/// Cluster-scoped kinds that affect all pods, and are therefore collected in full even on a shared cluster.
 const SHARED_KINDS: [&str; 5] = ["Node", "StorageClass", "IngressClass", "PriorityClass", "RuntimeClass"];
 
 /// The objects of one kind in one namespace, or at cluster scope.
 pub struct Listed {
     /// A namespace, or `cluster`.
     pub place: String,
-    /// Lower case, as in paths of the API.
+    /// The kind's lower-case plural, such as `pods`.
     pub plural: String,
     pub objects: Vec<Value>,
 }
@@ -33,7 +33,7 @@ pub struct Found {
 }
 
 impl Found {
-    /// Objects of a kind, wherever they are.
+    /// Returns the objects of one kind from all namespaces.
     pub fn by_kind<'a>(&'a self, plural: &'a str) -> impl Iterator<Item = &'a Value> {
         self.listed.iter().filter(move |listed| listed.plural == plural).flat_map(|listed| &listed.objects)
     }
@@ -85,7 +85,8 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
     Found { listed: listed.into_iter().flatten().filter(|listed| !listed.objects.is_empty()).collect() }
 }
 
-/// Whether a cluster-scoped object is relevant to the run. On a shared cluster most belong to other users.
+/// Whether a cluster-scoped object is relevant to the run. On a shared cluster, most such objects belong to other
+/// users.
 fn concerns(scope: Scope<'_>, kind: &str, object: &Value) -> bool {
     let is_of_run = object["metadata"]["labels"][RUN_LABEL] == scope.run;
     let claim_namespace = object["spec"]["claimRef"]["namespace"].as_str();
@@ -94,7 +95,7 @@ fn concerns(scope: Scope<'_>, kind: &str, object: &Value) -> bool {
     !scope.access().is_shared || SHARED_KINDS.contains(&kind) || is_of_run || is_claimed_by_run
 }
 
-/// Writes a file for each kind and place.
+/// Returns tasks that write one file for each kind in each namespace, and one for each cluster-scoped kind.
 pub fn tasks<'a>(found: &'a Found, sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let write_tasks = found.listed.iter().map(|listed| {
         let name = format!("objects/{}.{}.json", listed.place, listed.plural);

@@ -137,7 +137,8 @@ impl<'a> Sink<'a> {
         }
     }
 
-    /// Returns the result and writes the missing items to `missing.txt`. Removes empty directories.
+    /// Writes the list of missing items to `missing.txt`, removes empty directories, and returns a summary of the
+    /// collection.
     pub fn finish(self) -> Collected {
         let bytes = self.all - self.bytes_left.into_inner().min(self.all);
         let missing = self.missing.into_inner();
@@ -145,7 +146,7 @@ impl<'a> Sink<'a> {
             |missing: &Missing| Missing::new(self.redactor.text(&missing.what), self.redactor.text(&missing.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {
-            // Fails if the directory is not empty.
+            // `remove_dir` fails on a directory that has files, so only empty directories are removed.
             let _ = std::fs::remove_dir(self.directory.join(part));
         }
         if !missing.is_empty() {

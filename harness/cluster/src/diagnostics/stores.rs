@@ -82,7 +82,8 @@ impl Member<'_> {
         self.run(&command, password.or(self.store.secret_for(&command))).await
     }
 
-    /// The password that the contract names, if the store's `cli` reads one.
+    /// Reads the store's password from the Secret that the contract names. Returns `None` if there is no password, or
+    /// if this kind of store has no environment variable through which to pass one to its `cli`.
     async fn password(&self) -> Result<Option<String>, String> {
         let Some(reference) = &self.store.password else { return Ok(None) };
         if self.store.kind.password_variable.is_none() {

@@ -1,11 +1,12 @@
-//! The versions of the run's programs, the nodes, and every image.
+//! Lists the versions of the programs, nodes and images that a run has used.
 
 use super::objects::Found;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// `programs` maps the run's programs to their versions; `cluster` describes the API server.
+/// Formats all versions as text. `programs` maps the names of the run's programs to their versions, and `cluster`
+/// describes the API server.
 pub fn text(programs: &BTreeMap<String, String>, cluster: &str, found: &Found) -> String {
     let mut out = String::from("# programs\n");
     for (name, version) in programs {
@@ -26,7 +27,7 @@ pub fn text(programs: &BTreeMap<String, String>, cluster: &str, found: &Found) -
     out
 }
 
-/// Each image name with the image id that actually ran.
+/// Returns the name of each image in the pods, with the ID of the image that actually ran under that name.
 fn images(found: &Found) -> BTreeSet<(String, String)> {
     let lists = ["initContainerStatuses", "containerStatuses"];
     let statuses = found.by_kind("pods").flat_map(|pod| lists.map(|list| &pod["status"][list]));

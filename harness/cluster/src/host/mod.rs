@@ -12,12 +12,12 @@ use gauntlet_programs::{Finder, Release, releases};
 use programs::{Program, Tool};
 use serde_json::Value;
 
-/// Ensures that the programs needed by a system, by its objects and by the `tools` of its scenarios are installed.
-/// Missing programs are installed unless `no_install` is set. `real_images` are the images that run as published, and
-/// so need no program of this machine.
+/// Ensures that this machine has the programs for a system's contract, for its `objects` and for the `tools` of its
+/// scenarios. Missing programs are installed unless `no_install` is set. `real_images` lists the images that are not
+/// replaced by a program of this machine, so nothing is installed for them.
 ///
 /// # Errors
-/// A program is missing and may not or cannot be installed. The hint gives the install command.
+/// A program is missing, and installing it is forbidden or has failed. The hint gives the install command.
 pub async fn ensure(
     contract: &Contract,
     objects: &[Value],
@@ -45,8 +45,8 @@ pub async fn ensure(
     Ok(())
 }
 
-/// The required programs that are missing, and that this user can neither install nor fetch. The requirements are those
-/// of [`ensure`] with no `real_images`.
+/// Returns the required programs that are missing, and that this user can neither install nor fetch. A program counts
+/// as required if [`ensure`] would require it with empty `real_images`.
 pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<&'static str> {
     if apt::can_install() {
         return vec![];
@@ -61,7 +61,7 @@ fn has_apt() -> bool {
     packages::Manager::of_this_machine() == Some(packages::Manager::Apt)
 }
 
-/// Installs the programs that every embedded cluster of this user needs, if they are missing.
+/// Installs any missing programs that the current user needs to start an embedded cluster.
 ///
 /// # Errors
 /// As [`ensure`].
@@ -69,8 +69,8 @@ pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
     ensure_programs(&programs::cluster_programs(), no_install).await
 }
 
-/// Tries to install BusyBox, so that containers of the `busybox` image have all of its commands. Most scripts run
-/// without it.
+/// Tries to install BusyBox, so that containers of the `busybox` image have all BusyBox commands. A failure is only a
+/// notice, because most scripts also run with this machine's own commands.
 pub async fn ensure_busybox(no_install: bool) {
     if programs::find("busybox").is_some() || no_install || !apt::can_install() {
         return;
@@ -81,7 +81,8 @@ pub async fn ensure_busybox(no_install: bool) {
     }
 }
 
-/// Tries to fetch an optional program. If that is not possible, prints a notice with the `consequence`.
+/// Tries to fetch an optional program. If that is not possible, prints a notice that ends with `consequence`, which
+/// says what happens without the program.
 ///
 /// # Errors
 /// The download source is slow or busy. This is an error and not a notice, because otherwise a temporary outage would
@@ -104,7 +105,7 @@ const WRAPPERS_HINT: &str = "a snap, or the shim of a version manager, does not 
 /// Ensures that a kustomize renderer is installed. Debian has none that is recent enough.
 ///
 /// # Errors
-/// None is installed, and none may or can be installed.
+/// No renderer is installed, and fetching one is forbidden or has failed.
 pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
     if render::find_renderer().await.is_ok() {
         return Ok(());
@@ -162,7 +163,8 @@ pub fn install_command(missing: &[Program]) -> String {
     packages::install_command(&programs::packages(missing))
 }
 
-/// The error if the missing programs may not be installed; `None` if they may.
+/// Returns an error if installing the missing programs is not allowed, because `no_install` is set or the user is not
+/// root.
 fn refusal(missing: &[Program], no_install: bool, is_root: bool) -> Option<Error> {
     match (no_install, is_root) {
         (true, _) => Some(Error::input(missing_message(missing)).hint(install_command(missing))),

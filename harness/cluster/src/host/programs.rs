@@ -21,7 +21,8 @@ impl Program {
         Self { name, package }
     }
 
-    /// The upstream release to fetch, if the packaged version is too old.
+    /// Returns the upstream release to fetch for a program whose Debian package is too old, and `None` for other
+    /// programs.
     pub fn newer(&self) -> Option<Release> {
         releases::tools().into_iter().find(|release| release.programs.contains(&self.name))
     }
@@ -53,7 +54,7 @@ const PATRONI: [Program; 2] = [Program::new("patroni", "patroni"), POSTGRES[0]];
 /// Programs for etcd.
 pub const ETCD: [Program; 2] = [Program::new("etcd", "etcd-server"), Program::new("etcdctl", "etcd-client")];
 
-/// Programs for MariaDB. The package of the server alone sets up no service.
+/// Programs for MariaDB. Unlike the full server package, `mariadb-server-core` does not set up a system service.
 pub const MARIADB: [Program; 2] =
     [Program::new("mariadbd", "mariadb-server-core"), Program::new("mariadb-dump", "mariadb-client")];
 
@@ -72,7 +73,7 @@ const ALERTING: [Program; 1] = [Program::new("prometheus-alertmanager", "prometh
 /// Exports Redis metrics to Prometheus.
 const REDIS_EXPORTER: [Program; 1] = [Program::new("prometheus-redis-exporter", "prometheus-redis-exporter")];
 
-/// Programs that only some scenarios run, beside the system.
+/// A program that some scenarios run in addition to the system under test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tool {
     /// nginx for Ingresses, Traefik for IngressRoutes.
@@ -99,15 +100,17 @@ impl Tool {
     }
 }
 
-/// The programs that every embedded cluster of this user needs. `runc` is not needed if `crun` is installed.
+/// Returns the programs that the current user needs to start an embedded cluster. `runc` is not needed if `crun` is
+/// installed.
 pub fn cluster_programs() -> Vec<Program> {
     let is_replaced = |program: &Program| program.name == "runc" && find("runc").is_none() && find("crun").is_some();
     let non_root_programs = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
     CLUSTER.into_iter().filter(|program| !is_replaced(program)).chain(non_root_programs).collect()
 }
 
-/// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known,
-/// and `tools` are the tools of the scenarios that will run. `real_images` run as published, and so need no program.
+/// Returns all programs needed to run the system on an embedded cluster. `objects` are the system's manifests, or empty
+/// if they are not known. `tools` are the tools of the scenarios that will run. `real_images` are not replaced by
+/// packaged programs, so they add nothing to the list.
 pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real_images: &[String]) -> Vec<Program> {
     // Without manifests, assume that a monitored store has its usual exporter.
     let kinds = contract.stores.iter().filter(|_| objects.is_empty()).map(|store| &store.kind);
@@ -126,13 +129,13 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real_image
     Vec::from_iter(BTreeSet::from_iter(programs))
 }
 
-/// The names of a deployment's images, [short](short_name) where they are official ones.
+/// Returns the names of a deployment's images. Official images have their [short name](short_name), such as `redis`.
 fn image_names(objects: &[Value]) -> impl Iterator<Item = &str> {
     let names = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     names.map(short_name)
 }
 
-/// The images of a deployment that do not run as published, so that packaged programs may replace them.
+/// Returns the deployment's images that are not among `real_images`. Packaged programs may replace these images.
 fn replaced_images<'a>(objects: &'a [Value], real_images: &'a [String]) -> impl Iterator<Item = &'a str> {
     objects.iter().flat_map(images::names).filter(|name| !real_images.iter().any(|image| image == name))
 }
@@ -169,7 +172,7 @@ fn image_programs(image: &str) -> Vec<Program> {
 /// The name and version of the packaged program for an image, as in `redis-server 8.0.2`, if it reports a version.
 pub async fn packaged_version(image: &str) -> Option<String> {
     let program = match short_name(image) {
-        // The server is not on the path, and its package has the same version.
+        // The server binary is not on the `PATH`, so ask `psql`, which has the same version.
         "postgres" => "psql",
         "busybox" | "alpine" => "busybox",
         "envoyproxy/envoy" => "envoy",
@@ -181,8 +184,8 @@ pub async fn packaged_version(image: &str) -> Option<String> {
     gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
-/// The upstream releases of the programs that the contract's images name as their `program`, such as Envoy. If such a
-/// program is installed, it runs in place of the image's stub.
+/// Returns the upstream release of each program that an image entry of the contract names under `program`, such as
+/// Envoy. If such a program is installed, it runs in place of the image's stub.
 pub fn own(contract: &Contract) -> Vec<Release> {
     let mut releases: Vec<Release> = contract.images.iter().filter_map(own_release).collect();
     releases.dedup_by_key(|release| release.name);
@@ -230,7 +233,7 @@ pub fn packages(programs: &[Program]) -> Vec<&'static str> {
     Vec::from_iter(BTreeSet::from_iter(programs.iter().map(|program| program.package)))
 }
 
-/// The reported versions of the programs that affect the result.
+/// Returns the version output of each installed program that can affect the result of a run.
 pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     let mut versions = BTreeMap::new();
     for program in own(contract).iter().map(|release| release.programs).collect::<Vec<_>>().concat() {

@@ -1,7 +1,8 @@
-//! Runs a command of a test on the caller's machine. It is not confined, and has the caller's environment.
-//! It also gets a kubeconfig for the run's cluster, and an address on loopback for each port of each Service.
+//! Runs a command from a user's test on the machine where Gauntlet runs. The command is not confined, and inherits
+//! Gauntlet's environment. It also gets a kubeconfig for the run's cluster, and a loopback address for each port of
+//! each Service.
 //!
-//! - `service_ports`: those addresses
+//! - `service_ports`: forwards the loopback addresses to the Services
 
 mod service_ports;
 
@@ -35,11 +36,11 @@ pub struct HostCommand<'a> {
     pub namespace: &'a str,
     /// The working directory.
     pub directory: &'a Path,
-    /// The absolute path of what the run has deployed.
+    /// The absolute path of the manifests that the run has deployed. The command gets it as `MANIFESTS`.
     pub manifests: PathBuf,
 }
 
-/// How a command has ended.
+/// The result of a command.
 pub struct Ended {
     pub output: Output,
     /// Whether the command was killed at its time limit.
@@ -47,7 +48,8 @@ pub struct Ended {
 }
 
 impl HostCommand<'_> {
-    /// Runs a program with arguments. Everything that it has started is killed when it ends, or after `within`.
+    /// Runs a program for at most `within`. When the program exits or times out, all processes in its process group are
+    /// killed.
     ///
     /// # Errors
     /// The program cannot be started, or the cluster does not answer.
@@ -67,7 +69,7 @@ impl HostCommand<'_> {
     }
 }
 
-/// The caller's `PATH`, and then the directory of the `kubectl` that Gauntlet uses.
+/// Returns Gauntlet's own `PATH`, extended by the directory of the `kubectl` that Gauntlet uses.
 fn path() -> Result<OsString, Error> {
     let callers_path = std::env::var_os("PATH").unwrap_or_default();
     let kubectl_directory = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));
@@ -78,7 +80,7 @@ fn path() -> Result<OsString, Error> {
 async fn run_to_end(mut command: Command, within: Duration) -> std::io::Result<Ended> {
     let mut watchdog = Command::new("/bin/sh").args(["-c", WATCHDOG]).stdin(Stdio::piped()).process_group(0).spawn()?;
     let group = watchdog.id().ok_or_else(|| std::io::Error::other("its watchdog has ended"))?;
-    // Files preserve the output of a command that is killed.
+    // The output goes to files, so that it is preserved even if the command is killed.
     let stdout = tempfile::tempfile()?;
     let stderr = tempfile::tempfile()?;
     command.stdin(Stdio::null()).stdout(stdout.try_clone()?).stderr(stderr.try_clone()?);

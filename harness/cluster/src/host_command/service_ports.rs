@@ -1,7 +1,7 @@
-//! Ports on loopback that lead to Services. Each connection is forwarded to a pod that is ready at that moment.
+//! Forwards loopback ports to Services. Each connection goes to one of the Service's pods that is ready at that moment.
 //!
-//! The variables are named as in a pod: see "Environment variables" in
-//! kubernetes.io/docs/concepts/services-networking/service.
+//! A command finds the ports through environment variables, which have the same names as in a pod. See "Environment
+//! variables" in kubernetes.io/docs/concepts/services-networking/service.
 
 use crate::access::Access;
 use crate::forward::{self, Port};
@@ -28,7 +28,7 @@ pub(super) struct ServicePorts<'a> {
 struct ServicePort {
     namespace: String,
     service: String,
-    /// Empty for the only port of a Service.
+    /// The name of the port in the Service. It may be empty if the Service has only one port.
     name: String,
     listener: TcpListener,
     local: u16,
@@ -114,7 +114,7 @@ impl<'a> ServicePorts<'a> {
     }
 }
 
-/// The name of each ready pod, with the number that the Service's port has there.
+/// Returns the name of each ready pod, with the target port number of the Service port named `port`.
 fn ready_pods<'s>(slice: &'s EndpointSlice, port: &str) -> Vec<(&'s str, u16)> {
     let named = slice.ports.iter().flatten().find(|other| other.name.as_deref().unwrap_or_default() == port);
     let number = named.and_then(|named| u16::try_from(named.port?).ok());

@@ -5,11 +5,12 @@ use gauntlet_core::Error;
 use gauntlet_core::node_agent::Response;
 use std::time::Duration;
 
-/// The time after which a started program is assumed to be working: a server listens, and its peers notice it.
+/// How long a program may run before it is assumed to have begun working, for example by listening on a port where its
+/// peers notice it.
 const BEGUN_AFTER: Duration = Duration::from_millis(250);
 
-/// Fails if the node agent reports that the fault ended before it was healed. The proof taken at the injection then
-/// does not cover the whole fault.
+/// Fails if the node agent reports that the fault had already ended when Gauntlet came to heal it. The fault's effect
+/// is proven when it is injected, and that proof is not enough if the fault ended early.
 pub fn was_in_effect(node: &str, answer: &Response) -> Result<(), Error> {
     match answer {
         Response::NotInEffect => Err(Error::harness(format!(
@@ -19,8 +20,9 @@ pub fn was_in_effect(node: &str, answer: &Response) -> Result<(), Error> {
     }
 }
 
-/// Fails if a killed container was not kept down. The node agent pauses the new container that replaces the killed one.
-/// If the pause came so late that the new container may have started working, later observations prove nothing.
+/// Fails if a killed container was not kept down. To keep a container down, the node agent pauses the replacement that
+/// the kubelet starts. If the replacement ran for longer than `BEGUN_AFTER` before it was paused, it may have served
+/// requests, so later observations prove nothing.
 pub fn was_kept_down(node: &str, container: &str, answer: &Response) -> Result<(), Error> {
     match answer {
         Response::Released { ran_ms } if u128::from(*ran_ms) > BEGUN_AFTER.as_millis() => Err(Error::harness(format!(
@@ -31,7 +33,7 @@ pub fn was_kept_down(node: &str, container: &str, answer: &Response) -> Result<(
     }
 }
 
-/// The state of the one process that a request was about.
+/// Interprets the response to a request about a single process as the state of that process.
 pub fn process_state(node: &str, answer: &Response) -> Result<ProcessState, Error> {
     match answer {
         Response::NotInEffect | Response::Processes { running: 0, still: 0 } => Ok(ProcessState::Missing),

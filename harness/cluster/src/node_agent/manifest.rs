@@ -9,16 +9,17 @@ pub const CONTAINER: &str = "agent";
 
 const NAME: &str = "gauntlet-node-agent";
 
-/// An agent heals all faults when its lease expires. The lease must outlast a brief loss of contact, without making a
-/// user wait long.
+/// The duration of an agent's lease. If Gauntlet does not renew the lease in time, the agent heals all faults on its
+/// node. The lease is long enough to survive a brief loss of contact, and short enough that faults end soon after
+/// Gauntlet has died.
 const LEASE_SECONDS: u32 = 30;
 
-/// The agents of a run have a namespace of their own.
+/// Returns the name of the namespace that holds only the node agents of this run.
 pub fn namespace(run: &str) -> String {
     format!("gauntlet-nodes-{run}")
 }
 
-/// The namespace, and a DaemonSet of agents that tolerates all taints.
+/// Returns the manifests of the agents' namespace and of their DaemonSet, which tolerates all taints.
 pub fn objects(run: &str, image: &str) -> Vec<Value> {
     let namespace = namespace(run);
     let labels = json!({"app.kubernetes.io/name": NAME, RUN_LABEL: run});
@@ -61,7 +62,7 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
     ]
 }
 
-/// Whether every node has its agent.
+/// Checks that every node has a ready agent.
 ///
 /// # Errors
 /// Not all agents are ready; the error says how many are.
@@ -88,7 +89,7 @@ mod tests {
         let pod = &objects[1]["spec"]["template"]["spec"];
         assert_eq!(pod["tolerations"], json!([{"operator": "Exists"}]));
         assert_eq!(pod["containers"][0]["image"], "agent:1");
-        // A probe would renew the lease after Gauntlet has died.
+        // The container must have no probes, because they would keep renewing the lease after Gauntlet has died.
         assert!(pod["containers"][0].as_object().unwrap().keys().all(|key| !key.ends_with("Probe")));
     }
 

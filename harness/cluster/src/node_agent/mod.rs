@@ -3,8 +3,8 @@
 //! - [`manifest`]: the agents' manifests; [`rules`]: each node's rules for a traffic fault (pure)
 //! - [`answers`]: interpreting the agents' responses (pure)
 //!
-//! The agents heal all faults by themselves when their lease is not renewed, so that no fault remains if this program
-//! dies.
+//! Each agent holds a *lease*, a timer that Gauntlet renews every few seconds. If the lease expires, the agent heals
+//! all faults by itself, so that no fault remains if Gauntlet dies.
 
 mod answers;
 pub mod manifest;
@@ -34,10 +34,11 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
-/// The default timeout for the agents to run on all nodes; their image may have to be pulled.
+/// The default time for the agents to become ready on all nodes, including the time to pull their image.
 const RUN_WITHIN: Duration = Duration::from_secs(180);
 
-/// A busy node may be slow to start a command.
+/// The timeout for one request to an agent. Each request starts a command in the agent's pod, which may be slow on a
+/// busy node.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// The interval between lease renewals, short enough for several attempts before the lease expires.
@@ -46,10 +47,10 @@ const RENEW_EVERY: Duration = Duration::from_secs(6);
 /// Timeout for one renewal: an unresponsive node must not let the other nodes' leases expire.
 const RENEWS_WITHIN: Duration = Duration::from_secs(6);
 
-/// How long the watch cache may take to show a change that a direct request has already revealed.
+/// How long to wait for the watch cache to catch up with the API server.
 const SEEN_WITHIN: Duration = Duration::from_secs(10);
 
-/// Exec streams can break; requests to agents are safe to retry.
+/// How often a request to an agent is attempted. Its exec stream can break, and all requests are safe to repeat.
 const MAX_ATTEMPTS: u32 = 4;
 
 /// The pause before the second attempt; it grows by this much with each further attempt.
@@ -61,7 +62,7 @@ pub const GIVE: [Capability; 2] = [Capability::CrashContainer, Capability::Shape
 /// The agents on the nodes of a cluster.
 pub struct NodeAgents {
     inner: Arc<Inner>,
-    /// The task that renews the leases. Dropping it stops the renewal.
+    /// The tasks that renew the leases and keep the traffic rules up to date. Dropping this field stops them.
     _renewal: JoinSet<()>,
 }
 
@@ -71,7 +72,7 @@ struct Inner {
     view: View,
     /// The node and identity of each crashed container, recorded when it was crashed.
     kept_down: Mutex<BTreeMap<ContainerKey, (String, Container)>>,
-    /// The processes that this program has paused, by container and name.
+    /// The processes that this Gauntlet process has paused, by container and process name.
     paused: Mutex<BTreeSet<(Container, Option<String>)>>,
     active: Mutex<BTreeMap<String, ActiveFault>>,
 }
@@ -148,7 +149,7 @@ impl NodeAgents {
         Self { inner, _renewal: renewal }
     }
 
-    /// The rules and routes of each node's own network.
+    /// Returns the packet filter rules and routes of each node's host network, as text with one section for each node.
     pub async fn networks(&self) -> String {
         let nodes: Vec<String> = self.inner.agents().into_keys().collect();
         let request = Request::Network;
@@ -301,7 +302,7 @@ impl Traffic for NodeAgents {
 }
 
 impl Inner {
-    /// Node and UID of a pod.
+    /// Waits until the pod is scheduled, and returns the name of its node and the pod's UID.
     async fn await_node_and_uid(&self, namespace: &str, name: &str) -> Result<(String, String), Error> {
         let what = format!("{namespace}/{name} to be on a node");
         let on_a_node = |now: &Snapshot| place(now, namespace, name).ok_or_else(|| "no node has such a pod".to_owned());
@@ -313,7 +314,7 @@ impl Inner {
         join_all(nodes.iter().map(|node| self.request(node, request))).await
     }
 
-    /// The agent's pod on each node.
+    /// Returns the name of the running agent pod on each node, by node name.
     fn agents(&self) -> BTreeMap<String, String> {
         let pods = self.view.snapshot().pods.into_iter();
         let agent_pods = pods.filter(|pod| {
@@ -350,7 +351,8 @@ impl Inner {
         serde_json::from_str(&output.stdout).with_context(|| "cannot parse its response")
     }
 
-    /// Sends each node its changed rules.
+    /// Sends the new `rules` to each node whose rules differ from those already `sent`. Removes the fault from nodes
+    /// that no longer have any rules.
     async fn send_rules(
         &self,
         id: &str,
@@ -398,8 +400,8 @@ impl Inner {
                 }
                 match self.send_rules(id, &active_fault.sent, &rules).await {
                     Ok(()) => active_fault.sent = rules,
-                    // A pod has an address before it has processes, so this can fail. The next change to the cluster
-                    // triggers a retry.
+                    // A new pod gets its address before it has processes, and until it has some, the agent cannot
+                    // install rules for it. The next change in the cluster triggers a retry.
                     Err(error) => tracing::debug!(error = error.message, "a fault is not up to date"),
                 }
             }
@@ -407,7 +409,7 @@ impl Inner {
     }
 }
 
-/// Node and UID of the pod, if it exists and is scheduled.
+/// Returns the name of the pod's node and the pod's UID, if the pod exists and is scheduled.
 fn place(snapshot: &Snapshot, namespace: &str, name: &str) -> Option<(String, String)> {
     let pod = snapshot.pod(namespace, name)?;
     pod.spec.as_ref()?.node_name.clone().zip(pod.uid())

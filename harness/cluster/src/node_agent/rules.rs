@@ -1,7 +1,8 @@
 //! Translates a traffic fault into the rules that each node applies in its pods' network namespaces.
 //!
-//! Packets to a pod are matched on ingress, where the sender's address is visible even if they were sent to a Service.
-//! Packets to any other destination are matched on egress. So each packet is matched once.
+//! Packets to a pod are matched as they arrive in that pod. There the sender's address is visible, even if the packets
+//! were sent to a Service. Packets to any other destination are matched as they leave the sending pod. Each packet is
+//! therefore matched only once.
 
 use crate::traffic::{Effect, Party, TrafficFault, identity};
 use crate::view::Snapshot;
@@ -11,7 +12,7 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
-/// One end of the disturbed traffic, resolved to a current pod or an address.
+/// A sender or receiver of the traffic that a fault affects, resolved to a current pod or an address.
 enum Member {
     Pod { uid: String, node: String, addresses: Vec<String> },
     Address(String),
@@ -29,7 +30,7 @@ impl Member {
 /// The rules for each affected node.
 ///
 /// # Errors
-/// Why the fault cannot be applied.
+/// The fault is a delay, which node agents do not support, or it affects no running pod.
 pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<String, Vec<Rule>>, String> {
     if matches!(fault.effect, Effect::Delay { .. }) {
         return Err("node agents cannot delay traffic".to_owned());
@@ -146,7 +147,7 @@ mod tests {
         }
     }
 
-    /// Node, pod, and what the rule matches.
+    /// Describes each rule of a fault by its node, pod, direction and match expression.
     fn texts(fault: &TrafficFault) -> Vec<String> {
         let rules = by_node(fault, &snapshot()).unwrap();
         let text = |node: &str, rule: &Rule| {

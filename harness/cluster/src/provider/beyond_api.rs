@@ -1,4 +1,5 @@
-//! What a cluster can do beyond the Kubernetes API. Each trait groups the operations of related capabilities.
+//! Operations on a cluster that the Kubernetes API does not offer. Each trait groups the operations of related
+//! capabilities.
 //!
 //! Healing a fault that is not in effect is not an error.
 
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Containers can be killed and kept down, their processes paused, and their clocks skewed.
+/// Kills containers and keeps them down, pauses their processes, and skews their clocks.
 #[async_trait]
 pub trait Containers: Send + Sync {
     /// Kills the container's process and keeps it from starting again.
@@ -31,7 +32,7 @@ pub trait Containers: Send + Sync {
     /// Acts on one process of a container, or on the clocks of all its processes. Returns the previous state.
     ///
     /// # Errors
-    /// The container's node refuses the request, or the process was resumed prematurely.
+    /// The container's node refuses the request, or a paused process was found to have been resumed too early.
     async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error>;
 
     /// Starts, renews or ends stress in a container. Returns the previous state.
@@ -42,14 +43,15 @@ pub trait Containers: Send + Sync {
         Err(super::unsupported(Capability::StressContainer))
     }
 
-    /// Lets a crashed container start again. The fault ends with its pod, and never affects a new pod of that name.
+    /// Lets a container start again after [`Containers::crash`]. A crash applies to one pod only, and never affects a
+    /// new pod of the same name.
     ///
     /// # Errors
     /// The container's node refuses the request, or the container was released prematurely.
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
-    /// Whether a crashed container that shows as running is paused: some nodes pause the replacement of the killed
-    /// process.
+    /// Whether the container's processes are paused. On some clusters, a crashed container is kept down by pausing its
+    /// replacement, so the container shows as running although it does no work.
     ///
     /// # Errors
     /// The container's node does not answer.
@@ -58,13 +60,13 @@ pub trait Containers: Send + Sync {
     }
 }
 
-/// Traffic between pods can be disturbed, and connections can be attempted from inside pods.
+/// Injects faults into the traffic between pods, and tries connections from inside pods.
 #[async_trait]
 pub trait Traffic: Send + Sync {
     /// Injects a fault under a caller-chosen id, replacing any fault with that id.
     ///
     /// # Errors
-    /// A party is not known, or a node refuses.
+    /// A source or destination of the fault is not found, or a node refuses the request.
     async fn disturb(&self, id: &str, fault: &TrafficFault) -> Result<(), Error>;
 
     /// Heals a fault.
@@ -73,7 +75,7 @@ pub trait Traffic: Send + Sync {
     /// The cluster does not answer, or the fault ended prematurely.
     async fn restore(&self, id: &str) -> Result<(), Error>;
 
-    /// The fault's counters so far.
+    /// Returns how many packets the fault has seen, dropped and delayed so far.
     ///
     /// # Errors
     /// There is no such fault, or the cluster does not answer.
@@ -86,7 +88,7 @@ pub trait Traffic: Send + Sync {
     async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error>;
 }
 
-/// PersistentVolumes can be filled, on a cluster that was launched with separate volumes.
+/// Fills PersistentVolumes. The cluster must have been launched with `ClusterSpec::has_separate_volumes`.
 #[async_trait]
 pub trait Volumes: Send + Sync {
     /// Fills a volume completely, or frees the space again. Existing files are not changed.
@@ -102,7 +104,7 @@ pub trait Volumes: Send + Sync {
     async fn room(&self, volume: &str) -> Result<u64, Error>;
 }
 
-/// Pods can be made to look busy to autoscalers.
+/// Makes pods look busy to autoscalers.
 #[async_trait]
 pub trait PodLoad: Send + Sync {
     /// Makes current and future pods with these labels use `percent` of their CPU request, and `memory_percent` of
@@ -126,7 +128,7 @@ pub trait PodLoad: Send + Sync {
     async fn unload(&self, id: &str) -> Result<(), Error>;
 }
 
-/// Nodes can be stopped, frozen and disconnected like machines. All operations are idempotent.
+/// Stops, freezes and disconnects whole nodes. All operations are idempotent.
 #[async_trait]
 pub trait NodeLifecycle: Send + Sync {
     /// Powers a node off: its processes die and it stops reporting.
@@ -154,8 +156,8 @@ pub trait NodeLifecycle: Send + Sync {
     async fn bring_back(&self, node: &str) -> Result<(), Error>;
 }
 
-/// The API server can be stopped, which blocks its clients: controllers, the scheduler, and kubelets as far as they
-/// need it. All operations are idempotent.
+/// Stops and restarts the API server and the scheduler. While the API server is stopped, controllers, the scheduler and
+/// kubelets can do nothing that needs the API. All operations are idempotent.
 #[async_trait]
 pub trait ApiLifecycle: Send + Sync {
     /// Stops the scheduler: from then on new pods wait for a node, until [`ApiLifecycle::start_api`].
@@ -164,7 +166,8 @@ pub trait ApiLifecycle: Send + Sync {
     /// The cluster refuses.
     async fn stop_scheduler(&self) -> Result<(), Error>;
 
-    /// Stops the API server: open connections are closed, and new ones are refused, or closed by a proxy.
+    /// Stops the API server. Open connections are closed. New connections are refused or, if a proxy is in front of the
+    /// API server, accepted and then closed.
     ///
     /// # Errors
     /// The cluster refuses.
@@ -177,7 +180,7 @@ pub trait ApiLifecycle: Send + Sync {
     async fn start_api(&self) -> Result<(), Error>;
 
     /// Whether the provider can confirm that no API server is running. This is needed only if a proxy in front of the
-    /// API servers accepts connections, so that clients cannot tell.
+    /// API servers keeps accepting connections, because a connection attempt then does not show that they are stopped.
     ///
     /// # Errors
     /// The cluster does not answer.

@@ -1,7 +1,7 @@
 //! The traits `Provider` and `Cluster`. A provider supplies clusters, which may have capabilities beyond the Kubernetes
 //! API. Each provider is a separate crate, on which only the binary depends.
 //!
-//! - [`beyond_api`]: what a cluster can do beyond the Kubernetes API
+//! - [`beyond_api`]: operations that the Kubernetes API does not offer
 
 pub mod beyond_api;
 
@@ -35,15 +35,17 @@ pub struct ClusterSpec {
     pub objects: Vec<Value>,
     /// Prerequisites that are created before the system: CRDs and PVCs.
     pub beforehand: Vec<Value>,
-    /// The capabilities that the scenarios need. Where permissions are checked, only these are checked.
+    /// The capabilities that the scenarios need. A provider that checks the user's permissions checks them only for
+    /// these capabilities.
     pub needs: BTreeSet<Capability>,
-    /// The number of worker nodes for the system under test. The reserved node is additional.
+    /// The number of worker nodes for the system under test. This does not count the [reserved
+    /// node](Cluster::reserved_node).
     pub workers: u8,
-    /// Whether volumes are to be filled, which needs [`Capability::FillVolumes`].
+    /// Whether a scenario will fill volumes, which needs [`Capability::FillVolumes`].
     pub has_separate_volumes: bool,
     /// The version of Kubernetes, if the run tests several; `None` for the provider's default.
     pub kubernetes: Option<Kubernetes>,
-    /// Where the images of the system come from.
+    /// The contract's image entries, which say what runs in place of each image of the system.
     pub images: Vec<Image>,
     /// Whether the cluster outlives this process.
     pub detached: bool,
@@ -54,7 +56,7 @@ pub struct ClusterSpec {
 }
 
 impl ClusterSpec {
-    /// An empty cluster with that many worker nodes, on which no run deploys anything.
+    /// Specifies an empty cluster with `workers` worker nodes, which is not tied to any deployment.
     pub fn bare(id: impl Into<String>, workers: u8) -> Self {
         let id = id.into();
         Self {
@@ -103,8 +105,8 @@ pub trait Provider: Send + Sync {
         objects
     }
 
-    /// Remarks on features that these objects request, and that the provider's nodes accept but do not implement. Empty
-    /// for real nodes.
+    /// Returns a finding for each feature that the objects use, and that this provider's nodes accept but do not
+    /// implement. Empty for providers with real nodes.
     fn remarks(&self, _objects: &[Value]) -> Vec<Finding> {
         Vec::new()
     }
@@ -129,16 +131,17 @@ pub trait Provider: Send + Sync {
     /// Checks that this machine can run the provider's clusters. Nothing is started.
     ///
     /// # Errors
-    /// What is missing, and what to do about it.
+    /// The machine lacks something that the clusters need. The error says what, and how to get it.
     async fn check(&self) -> Result<(), Error>;
 
     /// Launches a cluster. A slow launch is aborted on interrupt and leaves nothing behind.
     ///
     /// # Errors
-    /// Why the launch failed, and what to do about it.
+    /// The launch failed. The error says why, and what to do about it.
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error>;
 
-    /// The settings that cannot change once the cluster runs, each with a name for messages.
+    /// Returns the settings that a cluster launched from `wanted` would have, and that cannot be changed while it runs.
+    /// Each setting comes with the name that messages use for it.
     ///
     /// # Errors
     /// As [`Provider::launch`].
@@ -161,14 +164,14 @@ pub trait Provider: Send + Sync {
     /// The clusters cannot be listed.
     fn ids(&self) -> Result<Vec<String>, Error>;
 
-    /// Finds a running cluster again; `None` when there is none of that id.
+    /// Finds a running cluster by its id. Returns `None` if there is no such cluster.
     ///
     /// # Errors
     /// The cluster exists but cannot be reached.
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error>;
 
-    /// Brings back a control plane that a fault has stopped: [`Provider::find`] needs the cluster's API. Does nothing
-    /// if there is no such cluster.
+    /// Restarts a control plane that a fault has stopped, so that [`Provider::find`] can reach the cluster's API. Does
+    /// nothing if there is no such cluster.
     ///
     /// # Errors
     /// A node refuses, or the API does not come back.
@@ -183,8 +186,9 @@ pub trait Provider: Send + Sync {
     async fn discard(&self, id: &str) -> Result<(), Error>;
 }
 
-/// One running cluster. What it can do beyond the Kubernetes API is grouped by concern in [`beyond_api`];
-/// a cluster without the capability returns an error that says so.
+/// One running cluster. Operations that the Kubernetes API does not offer are grouped into the traits of
+/// [`beyond_api`]. The methods that return those traits, such as [`Cluster::traffic`], fail if the cluster lacks the
+/// capability.
 #[async_trait]
 pub trait Cluster: Send + Sync {
     fn id(&self) -> &str;
@@ -213,7 +217,8 @@ pub trait Cluster: Send + Sync {
         false
     }
 
-    /// The deliberate delays that affected a pod. `--ideal` switches these delays off.
+    /// Returns the simulated delays that have affected a pod, such as a slow image pull or a cached DNS answer. The
+    /// embedded cluster adds such delays to behave like a real cluster, unless `--ideal` is given.
     async fn met_delays(&self, _namespace: &str, _pod: &str) -> Vec<Delay> {
         vec![]
     }
@@ -223,13 +228,15 @@ pub trait Cluster: Send + Sync {
         vec![]
     }
 
-    /// An error if a container fails to start because this cluster's nodes lack a feature of ordinary nodes. `spec` is
-    /// the pod spec; `lines` are the container's last log lines and the kubelet's message.
+    /// Checks whether a container has failed to start because this cluster's nodes lack a feature of ordinary nodes,
+    /// and if so returns an error that explains it. `spec` is the pod spec. `lines` are the container's last log lines
+    /// and the kubelet's message.
     fn shortcoming(&self, _spec: &Value, _container: &Value, _lines: &[String]) -> Option<Error> {
         None
     }
 
-    /// What pods have tried to reach since [`Self::forget_activity`]; `None` if the cluster keeps no such record.
+    /// Returns the destinations that pods have tried to reach since the last call of [`Self::forget_activity`], or
+    /// `None` if the cluster keeps no such record.
     async fn activity(&self) -> Result<Option<Activity>, Error> {
         Ok(None)
     }
@@ -257,8 +264,8 @@ pub trait Cluster: Send + Sync {
         true
     }
 
-    /// The time windows in which the Services' forwarding rules were out of date for longer than the cluster's
-    /// deliberate delays explain. Empty if the cluster cannot tell.
+    /// Returns the time windows in which the cluster was too slow to update the forwarding rules of Services, that is,
+    /// slower than its simulated delays intend. Empty if the cluster cannot tell.
     async fn late_service_rules(&self) -> Vec<TimeWindow> {
         vec![]
     }
@@ -339,8 +346,9 @@ pub trait Cluster: Send + Sync {
         Err(unsupported(Capability::StopApi))
     }
 
-    /// Waits until the cluster has exited or has been unresponsive for too long, and returns that as an error.
-    /// `progress` is warned of unresponsiveness earlier. Never returns if neither can be detected.
+    /// Waits until the cluster has exited or has been unresponsive for too long, and returns an error that says which.
+    /// While the cluster is unresponsive, a warning goes to `progress` first. Never returns if the provider can detect
+    /// neither condition.
     async fn ended(&self, _progress: &dyn Progress) -> Error {
         std::future::pending().await
     }
@@ -355,15 +363,15 @@ pub trait Cluster: Send + Sync {
         Diagnostics::default()
     }
 
-    /// The command that deletes the cluster if it was retained.
+    /// The command with which the user can delete the cluster, if it is kept after the run.
     fn ended_by(&self) -> String {
         format!("gauntlet cluster down {}", self.id())
     }
 
-    /// Takes the cluster down and everything that belongs to it.
+    /// Shuts the cluster down, and removes everything that belongs to it.
     ///
     /// # Errors
-    /// What is left, and how to remove it.
+    /// Part of the cluster could not be removed. The error says what is left, and how to remove it.
     async fn shutdown(&self) -> Result<(), Error>;
 }
 

@@ -8,7 +8,8 @@ use kube::api::{Api, ListParams};
 use kube::{Resource, ResourceExt};
 use std::collections::BTreeMap;
 
-/// The discovered values by feature. The value of a failed query is its error.
+/// Returns a description of each feature, by name: for example, `standard (default)` for `storage classes`. If a query
+/// fails, the description is the error message.
 pub async fn discover(access: &Access, nodes: &Nodes) -> BTreeMap<String, String> {
     let (storage, ingress, kinds) = tokio::join!(
         classes::<StorageClass>(access, "storageclass.kubernetes.io/is-default-class"),
@@ -25,7 +26,7 @@ pub async fn discover(access: &Access, nodes: &Nodes) -> BTreeMap<String, String
     found
 }
 
-/// Names of classes, the default one marked.
+/// Lists the names of all StorageClasses or IngressClasses, as in `fast, standard (default)`.
 async fn classes<K>(access: &Access, default_annotation: &str) -> String
 where
     K: Resource<DynamicType = ()> + Clone + std::fmt::Debug + serde::de::DeserializeOwned,

@@ -1,5 +1,6 @@
-//! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
-//! (where allowed), and its backend. The kubeconfig and kind providers share it.
+//! A running cluster that is reached through a kubeconfig. The kubeconfig and kind providers both use this
+//! implementation. The cluster's capabilities come from the Kubernetes API, from node agents if the user allows them,
+//! and from the provider's [`ClusterBackend`].
 //!
 //! - [`nodes`]: which of the cluster's nodes may be disturbed
 //! - [`discovery`]: the cluster's features

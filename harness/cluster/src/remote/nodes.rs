@@ -1,4 +1,4 @@
-//! Which nodes of a cluster may be disturbed, and which one is reserved.
+//! Divides a cluster's nodes into workers, which scenarios may disturb, and one reserved node for Gauntlet's clients.
 
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
@@ -13,7 +13,7 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// Why nodes cannot be drained, in words.
+    /// Returns the message that says that the cluster has too few nodes for a drain.
     pub fn too_few(&self) -> String {
         format!(
             "{} of its nodes are schedulable, and {MIN_NODES_TO_RESERVE} are needed to reserve one and drain another",
@@ -22,7 +22,8 @@ impl Nodes {
     }
 }
 
-/// Enough nodes that one can be reserved and another drained.
+/// The number of schedulable nodes needed to reserve one: the reserved node, a node to drain, and a node that takes the
+/// evicted pods.
 const MIN_NODES_TO_RESERVE: usize = 3;
 
 /// Like [`choose`], for a dedicated cluster: the reserved node is a control plane node that takes no other pods.
@@ -42,10 +43,10 @@ pub fn choose_of_own(nodes: &[Node]) -> Nodes {
 /// The label of nodes that run the control plane.
 pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
-/// Whether that many nodes have joined, all of them ready.
+/// Checks that at least `expected` nodes have joined, and that all nodes are ready.
 ///
 /// # Errors
-/// How many nodes have joined, and which are not ready.
+/// Nodes are missing or not ready. The error says how many have joined, and names those that are not ready.
 pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), String> {
     let mut unready: Vec<String> = nodes.iter().filter(|node| !is_ready(node)).map(|node| node.name_any()).collect();
     unready.sort();
@@ -56,7 +57,7 @@ pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), 
     }
 }
 
-/// Reserves the last schedulable node, if there are enough of them.
+/// Makes the schedulable nodes workers. If there are at least three, the last one by name is reserved instead.
 pub fn choose(nodes: &[Node]) -> Nodes {
     let mut workers: Vec<String> = nodes.iter().filter(|node| takes_pods(node)).map(ResourceExt::name_any).collect();
     workers.sort();

@@ -1,10 +1,11 @@
-//! The error for a chart or a base that cannot be fetched.
+//! Builds the error for a remote chart or kustomize base that cannot be fetched.
 
 use super::NotRendered;
 use gauntlet_confinement::downloads::{VARIABLE, are_allowed};
 use gauntlet_core::{Error, Redactor};
 
-/// The error for a chart or a base, which `what` names. Credentials and tokens in addresses are left out.
+/// Returns the error that says that `what` cannot be fetched. Credentials and tokens in URLs are removed from the
+/// message.
 pub(super) fn unavailable(what: &str, why: &str) -> NotRendered {
     let why = if are_allowed() { why } else { &format!("{VARIABLE}=never forbids it") };
     let message = without_credentials(&format!("{what} cannot be fetched: {why}"));

@@ -1,7 +1,7 @@
 //! Lets kustomize fetch remote bases with git.
 //!
-//! Git runs in the sandbox of kustomize, which can print any file that it can read. So git gets the caller's settings
-//! and credentials only if the caller has allowed Gauntlet to read those files.
+//! Git runs in the same sandbox as kustomize, and a kustomization can make kustomize print any file that the sandbox
+//! can read. So git gets the user's settings and credentials only if the user has allowed Gauntlet to read those files.
 
 use gauntlet_confinement::Confined;
 use gauntlet_core::Error;
@@ -30,7 +30,7 @@ pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
         .executing(INSTALLATION_PATHS.map(|path| prefix.join(path)))
         .reading(["/dev/urandom".into()])
         .with_variable("PATH", format!("{}:/usr/bin:/bin", directory.display()))
-        // Remote bases come from servers, and not from repositories of this machine or from helper programs.
+        // Allow only network protocols, so that a base can neither name a local repository nor start a helper program.
         .with_variable("GIT_ALLOW_PROTOCOL", "https:http:ssh")
         .with_variable("GIT_CONFIG_NOSYSTEM", "1")
         .with_variable("GIT_ATTR_NOSYSTEM", "1")

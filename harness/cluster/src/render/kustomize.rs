@@ -1,4 +1,4 @@
-//! Runs kustomize, or the one in kubectl, and reduces its errors to their cause.
+//! Runs `kustomize build` or `kubectl kustomize`, and shortens their error messages to the root cause.
 
 use super::references::{References, is_address};
 use super::tools::Tool;
@@ -23,7 +23,8 @@ pub(super) async fn build(
     };
     let references = References::from_directory(overlay);
     let output_without_helm = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
-    // Only kustomize knows whether a remote base has charts.
+    // A remote base may have charts too, which shows only when kustomize asks for `--enable-helm`. In that case, run it
+    // again with Helm.
     let output = match output_without_helm
         .filter(|output| !String::from_utf8_lossy(&output.stderr).contains("must specify --enable-helm"))
     {
@@ -38,7 +39,7 @@ pub(super) async fn build(
     Ok(Rendered { objects: parse(&overlay.display().to_string(), &text)?, by: renderer })
 }
 
-/// Kustomize, or kubectl, which reads the repository and fetches remote bases.
+/// Prepares a sandbox in which kustomize or kubectl may read the repository and fetch remote bases.
 fn confined(program: &str) -> Result<Confined, Error> {
     git::with_git(Confined::new(program)?.with_repository().with_downloads())
 }
@@ -69,7 +70,7 @@ fn failure(overlay: &Path, command: &str, stderr: &str) -> NotRendered {
     advice.into_iter().chain([command]).fold(error, Error::hint).into()
 }
 
-/// The error in stderr, without the prefix of a log.
+/// Extracts the error message from stderr. If the error is part of a log line, returns only the value after `err=`.
 fn message(stderr: &str) -> String {
     let stderr = stderr.trim();
     let quoted = stderr.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
@@ -95,7 +96,8 @@ const FETCH_ERRORS: [(&str, &str); 11] = [
 
 /// The address that cannot be fetched, and why.
 fn fetch_failure(message: &str) -> Option<(&str, &'static str)> {
-    // Each base is first tried as a file, so only the error of the innermost kustomization counts.
+    // Kustomize first tries to load each base as a file, and keeps the error of that attempt in the message even if the
+    // base then loads. So only the error of the innermost kustomization counts.
     let innermost = message.rsplit("recursed ").next()?;
     let (_, why) = FETCH_ERRORS.into_iter().find(|(part, _)| innermost.contains(part))?;
     Some((innermost.split([' ', '\n', '`', '\'', '"', '\\']).find(|word| is_address(word))?, why))
@@ -107,8 +109,8 @@ fn outside_file(stderr: &str) -> Option<(&str, &str)> {
     Some((file, rest.split_once('\'')?.0))
 }
 
-/// Why a kustomization does not render: only the missing file rather than every attempt. Also returns a hint, if the
-/// fix is clear.
+/// Returns a short reason why a kustomization does not render, and a hint if the fix is clear. For a missing file,
+/// kustomize lists every way in which it tried to load the file, and the reason only names the file.
 fn reason(stderr: &str) -> (String, Option<String>) {
     let stderr = message(stderr);
     let missing = stderr.split_once("open ").and_then(|(_, rest)| rest.split_once(": no such file or directory"));

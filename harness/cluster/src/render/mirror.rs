@@ -11,12 +11,12 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// The copy. Each file is at its absolute path below the root, and links stay links, so relative paths and the load
-/// restrictor behave as on the original. Dropping the mirror deletes the copy.
+/// A temporary copy of files. The copy of `/a/b` is `ROOT/a/b`, and symlinks stay symlinks, so relative paths and the
+/// load restrictor behave as they do on the original files. Dropping the mirror deletes the copy.
 pub struct Mirror(Scratch);
 
 impl Mirror {
-    /// Copies what a kustomization names, with its bases and charts.
+    /// Copies the files that a kustomization refers to, including its bases and charts.
     ///
     /// # Errors
     /// A file cannot be copied, or is outside of the repository.
@@ -33,7 +33,7 @@ impl Mirror {
         self.0.path()
     }
 
-    /// Where the copy of an absolute path is.
+    /// Returns the path of the copy of `original`, which is an absolute path.
     pub fn path(&self, original: &Path) -> PathBuf {
         self.root().join(original.strip_prefix("/").unwrap_or(original))
     }
@@ -66,7 +66,8 @@ impl Mirror {
         Ok(())
     }
 
-    /// Copies a file or creates a directory, with the links on the way to it. Returns its resolved path.
+    /// Copies a file, or creates a directory without its content. Parent directories and symlinks in `path` are
+    /// recreated too. Returns `path` with its symlinks resolved.
     fn add(&self, path: &Path) -> Result<PathBuf, Error> {
         let doing = || format!("cannot copy {}", path.display());
         let resolved = resolve(path)?;

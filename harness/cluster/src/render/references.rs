@@ -1,8 +1,8 @@
 //! Finds the files that a kustomization and its local bases refer to. Unreadable files are skipped, since kustomize
 //! reports them.
 //!
-//! The result says which application a file belongs to, and what a [mirror](super::mirror) needs. It is not a security
-//! boundary: kustomize may read more.
+//! The result is used to find the application that a file belongs to, and the files that a [mirror](super::mirror) must
+//! copy. It is not a security boundary: kustomize may read more.
 
 use super::kustomization_of;
 use gauntlet_confinement::text_of;
@@ -38,7 +38,7 @@ const DATA: [&str; 7] =
 /// The files and charts that a kustomization refers to. Paths are absolute, and may lead through links.
 #[derive(Debug, Default)]
 pub struct References {
-    /// The files, and the directories of kustomizations, that exist.
+    /// The files and kustomization directories that are referred to and exist.
     pub(super) paths: BTreeSet<PathBuf>,
     pub(super) charts: Vec<ChartEntry>,
     visited: BTreeSet<PathBuf>,
@@ -53,7 +53,7 @@ pub(super) struct ChartEntry {
     pub fetched_from: Option<String>,
     /// The directory into which kustomize would unpack the chart.
     pub home: PathBuf,
-    /// The chart's directory and values files, as far as they exist.
+    /// The chart's directory and values files. Paths that do not exist are left out.
     pub paths: Vec<PathBuf>,
 }
 
@@ -132,7 +132,8 @@ impl References {
         }
     }
 
-    /// The configurations of plugins in a kustomization, as they are written.
+    /// Reads the plugin configurations from the files of the kustomization in `directory`. That kustomization is not
+    /// rendered, so its patches are not applied to them.
     fn configurations_in(&self, directory: &Path) -> Vec<Value> {
         let kustomizations = kustomization_of(directory).map(|file| documents_in(&file)).unwrap_or_default();
         let listed = kustomizations
@@ -143,8 +144,8 @@ impl References {
         listed.chain(below).collect::<BTreeSet<PathBuf>>().iter().flat_map(|file| documents_in(file)).collect()
     }
 
-    /// Records the existing files that `value` names at any depth. `is_file` is whether `value` is under one of the
-    /// keys in [`FILES`]; it is false for a whole document.
+    /// Records the existing files that `value` names at any depth. `is_file` is true if `value` is under one of the
+    /// keys in [`FILES`], so that its strings are file names. Pass `false` for a whole document.
     fn add_files(&mut self, root: &Path, value: &Value, is_file: bool) {
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.add_files(root, item, is_file)),
@@ -193,7 +194,8 @@ fn documents_in(file: &Path) -> Vec<Value> {
     text_of(file).ok().and_then(|text| yaml::parse_all("kustomization", &text).ok()).unwrap_or_default()
 }
 
-/// The path that kustomize opens for an entry. Kustomize drops `NAME/..` from a relative path, whatever `NAME` is.
+/// Returns the path that kustomize opens for an entry. Kustomize drops `NAME/..` from a relative path, even if `NAME`
+/// is a symlink or does not exist.
 fn joined(root: &Path, entry: &str) -> PathBuf {
     if Path::new(entry).is_absolute() {
         return entry.into();

@@ -1,5 +1,5 @@
-//! Recognizes input for tools, such as Jsonnet, that Gauntlet does not run because their input can execute any program.
-//! The user can run such a tool and pipe its output to Gauntlet.
+//! Recognizes input for tools that Gauntlet does not run, such as Jsonnet or helmfile. They are not run because their
+//! input may execute arbitrary programs. The user can run such a tool and pipe its output to Gauntlet.
 
 use super::{NotRendered, chart, is_kustomization};
 use gauntlet_core::Error;
@@ -45,7 +45,8 @@ impl Tool {
         }
     }
 
-    /// The error for the input at `path`. Its hint has the command that pipes the tool's output in.
+    /// Returns the error that says that the input at `path` needs this tool. Its hint is a command that pipes the
+    /// tool's output into Gauntlet.
     pub fn refusal(&self, path: &Path) -> NotRendered {
         let is_tool_file =
             |file: &PathBuf| Self::from_name(name(file)).as_ref() == Some(self) && name(file) != "jsonnetfile.json";
@@ -77,7 +78,7 @@ impl Tool {
     }
 }
 
-/// The path itself, and then the entries of a directory that are not hidden.
+/// Returns the path itself and, if it is a directory, its entries that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
     let listed = gauntlet_confinement::entries(path).into_iter().flatten();
     let mut entries: Vec<PathBuf> =

@@ -15,8 +15,9 @@ use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// An exit within this time counts as early. It exceeds the time for policies to admit a pod plus the time for a
-/// program to make its first connection.
+/// A container that exits within this time after its pod has started may have exited because its traffic was still
+/// blocked. This is longer than NetworkPolicies take to allow a new pod's traffic, plus the time that a program takes
+/// to make its first connection.
 const EARLY: Duration = Duration::from_secs(5);
 
 /// Exit codes of containers that could not be started, or were terminated by SIGKILL or SIGTERM.
@@ -25,7 +26,8 @@ const EXTERNAL_EXIT_CODES: [i32; 3] = [128, 137, 143];
 /// The label that every namespace has.
 const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
-/// The cluster's NetworkPolicies if it admits new pods late; otherwise none.
+/// Returns all NetworkPolicies if this cluster starts to allow a new pod's traffic only after a delay. Otherwise
+/// returns an empty list.
 pub async fn late_policies(cluster: &dyn Cluster) -> Vec<NetworkPolicy> {
     if !cluster.admits_late() {
         return vec![];
@@ -40,7 +42,8 @@ pub async fn late_policies(cluster: &dyn Cluster) -> Vec<NetworkPolicy> {
     }
 }
 
-/// Whether the problem's container exited by itself so soon that one of `policies` may not have admitted its pod yet.
+/// Whether the problem's container exited by itself so soon that one of `policies` may not have allowed its pod's
+/// traffic yet.
 pub fn may_be_too_early(problem: &Problem, snapshot: &Snapshot, policies: &[NetworkPolicy]) -> bool {
     gave_up_early(problem, snapshot).is_some_and(|pod| policies.iter().any(|policy| concerns(policy, pod)))
 }
@@ -52,11 +55,12 @@ pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Op
     problem.pod_in(snapshot).filter(|pod| failed_early(pod, container))
 }
 
-/// Whether the container failed early, counted from the start of the pod's first container. After slow init containers,
-/// policies have already admitted the pod.
+/// Whether the container exited with an error within [`EARLY`] of the start of the pod's first container. Init
+/// containers count as first, because after slow init containers the policies already allow the pod's traffic.
 fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(first_start) = first_start(pod) else { return false };
-    // The back-off before a second restart is longer than policies take to admit a pod.
+    // Only the first two attempts count. The back-off before the third is longer than policies take to allow a new
+    // pod's traffic.
     let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else {
         return false;
     };
@@ -90,7 +94,7 @@ fn concerns(policy: &NetworkPolicy, pod: &Pod) -> bool {
 }
 
 fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same_namespace: bool) -> bool {
-    // An IP block applies without waiting for the pod to be known.
+    // An `ipBlock` rule matches addresses and not pods, so it applies to a new pod without delay.
     if peer.ip_block.is_some() {
         return false;
     }
@@ -106,7 +110,8 @@ mod tests {
     use serde_json::{Value, json};
     use std::sync::Arc;
 
-    /// Whether a pod `migrate` labelled `app: migrate`, whose container exited as given, was too early for `policy`.
+    /// Calls `may_be_too_early` for `policy` and a pod labelled `app: migrate`, whose container exited with `exit_code`
+    /// after `seconds`.
     fn is_early(exit_code: i32, seconds: u32, restarts: i32, policy: &Value) -> bool {
         let end = json!({"exitCode": exit_code, "startedAt": "2026-01-01T00:00:00Z",
             "finishedAt": format!("2026-01-01T00:00:{seconds:02}Z")});

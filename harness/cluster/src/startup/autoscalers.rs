@@ -1,18 +1,20 @@
 //! Finds workloads that their autoscalers have not yet scaled up to `minReplicas`.
 //!
-//! An autoscaled workload should have no `replicas` in its manifest, and then starts with one pod. Kubernetes first
-//! reconciles a new autoscaler after its sync period, 15 s by default, when that pod may already be ready.
+//! The manifest of an autoscaled workload should not set `replicas`, so the workload starts with one pod. Kubernetes
+//! first reconciles a new autoscaler after one sync period, 15 s by default. By then that single pod may be ready, and
+//! the workload would seem to be up.
 
 use crate::ready::counts;
 use crate::view::Snapshot;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Three sync periods. If an autoscaler has not acted by then, the wait ends, and the autoscaling scenarios report it.
+/// How long to wait for autoscalers to reach their minimum, which is three sync periods. If an autoscaler has not acted
+/// by then, the run continues, and the autoscaling scenarios report the problem.
 pub const SCALED_WITHIN: Duration = Duration::from_secs(45);
 
-/// Describes each workload with fewer replicas than its HorizontalPodAutoscaler in `objects` demands. Zero replicas
-/// disable autoscaling.
+/// Describes each workload that has fewer replicas than the `minReplicas` of its HorizontalPodAutoscaler in `objects`.
+/// A workload with zero replicas is skipped, because Kubernetes does not autoscale it.
 pub fn below_minimum(objects: &[Value], snapshot: &Snapshot) -> Vec<String> {
     let below = |autoscaler: &Value| {
         let spec = &autoscaler["spec"];

@@ -24,7 +24,8 @@ impl WorkloadRef {
     }
 }
 
-/// Jobs whose pods have all failed, and that will create another. Each pod after the first counts as a restart.
+/// Returns a crash problem for each Job whose pods have all failed, and that will retry in a new pod. Each pod after
+/// the first counts as a restart.
 pub fn retried_jobs(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<Problem> {
     let is_retried = |job: &&WorkloadRef| {
         !job.is_serving()

@@ -1,4 +1,4 @@
-//! Finds the objects that the controllers of a deployment have created on a cluster.
+//! Finds the objects that controllers in the system under test, such as operators, have created on a cluster.
 
 use crate::access::{Access, MANAGER, RUN_LABEL};
 use crate::agent_pod::AGENT_LABEL;
@@ -12,7 +12,7 @@ use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, P
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The kinds that are looked for: group and kind, all in `v1`.
+/// The API group and kind of the objects to look for. All of them have the version `v1`.
 const KINDS: [(&str, &str); 11] = [
     ("apps", "Deployment"),
     ("apps", "StatefulSet"),
@@ -37,8 +37,9 @@ pub struct Search {
 }
 
 impl Search {
-    /// Call this before anything is deployed. If the cluster `is_reused`, existing workloads may have been created by
-    /// the deployment's controllers.
+    /// Records the objects that exist already, so that the search ignores them. Call this before anything is deployed.
+    /// If the cluster `is_reused` from an earlier run, existing workloads are not ignored, because the deployment's
+    /// controllers may have created them.
     ///
     /// # Errors
     /// An API request failed.

@@ -8,19 +8,20 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
 
-/// The kinds that determine the permissions of service accounts.
+/// The kinds of objects that determine the permissions of service accounts.
 const RBAC_KINDS: [&str; 5] = ["ServiceAccount", "Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding"];
 
 /// Identifies the pods that may create missing objects.
 #[derive(Debug, Default)]
 pub(super) struct Creators {
-    /// All ServiceAccounts with their roles and bindings; `None` if the cluster may have others.
+    /// All ServiceAccounts of the cluster, with their roles and bindings. If this is `None`, the permissions are
+    /// unknown, and every account except `default` is assumed to be able to create objects.
     known: Option<Vec<Manifest>>,
 }
 
 impl Creators {
-    /// Takes the permissions from these objects. Use this only if the cluster contains nothing else, because on other
-    /// clusters an account may have further permissions.
+    /// Reads the permissions of service accounts from these objects. Use this only if the cluster contains nothing
+    /// else, because on other clusters an account may have further permissions.
     pub fn from_objects(objects: &[Value]) -> Self {
         let objects = objects.iter().filter(|object| RBAC_KINDS.iter().any(|kind| object["kind"] == *kind));
         Self { known: Some(objects.map(|object| Manifest { object: object.clone(), file: String::new() }).collect()) }
@@ -33,7 +34,7 @@ impl Creators {
         let kinds = match &problem.cause {
             // `object` has the form `KIND NAME`.
             StartupCause::MissingObject { object } => vec![object.split(' ').next().unwrap_or_default()],
-            // A container needs a key that its ConfigMap or Secret lacks.
+            // Otherwise, the container needs a key that is missing from a ConfigMap or Secret.
             _ => vec!["ConfigMap", "Secret"],
         };
         let manifests = Manifests::new(rbac_objects);

@@ -14,7 +14,8 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::ResourceExt;
 use std::time::Duration;
 
-/// The delays that may be the cause of this problem. `policies` are those that admit pods late.
+/// Returns the simulated delays that may have caused this problem. `policies` are the NetworkPolicies from
+/// [`super::late_policies`].
 pub async fn met_delays(
     cluster: &dyn Cluster,
     problem: &Problem,
@@ -37,9 +38,11 @@ pub async fn met_delays(
     delays
 }
 
-/// Whether a delay may cause this failure. A failure that outlasted the delay has another cause. A stale DNS answer or
-/// a late admission can make a program fail. A slow image pull only delays the program, and matters if it took a large
-/// part of the wait. A pod's own start delay is too short to explain a missed deadline.
+/// Whether a delay may explain this failure:
+/// - A slow image pull may explain a workload that is not ready, if it took at least a quarter of the wait.
+/// - A stale DNS answer may explain a failure, unless the failure went on for longer than answers are cached.
+/// - Traffic that NetworkPolicies did not allow yet may explain a container that exited at once (`is_too_early`).
+/// - A pod's own start delay is too short to explain a missed deadline.
 fn may_cause(delay: &Delay, cause: &StartupCause, is_too_early: bool, retried_for: Duration) -> bool {
     match (delay.kind, cause) {
         (DelayKind::ImagePull, StartupCause::NotReady { after_us, .. }) => delay.us >= after_us / 4,
@@ -59,15 +62,16 @@ fn retried_for(pod: &Pod, container: &str) -> Option<Duration> {
     Duration::try_from(end.started_at.as_ref()?.0.duration_since(pod.metadata.creation_timestamp.as_ref()?.0)).ok()
 }
 
-/// The pods that started just after the problem's pod, if its container failed at once. The container may have failed
-/// because it expected those pods to be running.
+/// If the problem's container failed at once, returns the names of the pods that started just after its pod. The
+/// container may have failed because it expected those pods to be running.
 fn overtaken(problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
     let Some(pod) = gave_up_early(problem, snapshot) else { return vec![] };
     snapshot.pods.iter().filter(|other| overtook(pod, other)).map(|other| other.name_any()).collect()
 }
 
-/// Whether `other` was created no later than `pod`, but started in the second after `pod` did. Only that second counts,
-/// because timestamps have whole seconds, and the start delays of nodes differ by less than a second.
+/// Whether `other` was created no later than `pod`, but has a start time one second after that of `pod`. The simulated
+/// start delays of nodes differ by less than a second, and timestamps have whole seconds, so those delays cannot
+/// explain a larger gap.
 fn overtook(pod: &Pod, other: &Pod) -> bool {
     let created = |pod: &Pod| pod.metadata.creation_timestamp.as_ref().map(|at| at.0);
     let started = |pod: &Pod| first_start(pod).map(|at| at.as_second());

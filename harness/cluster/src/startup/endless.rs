@@ -4,7 +4,8 @@ use k8s_openapi::api::core::v1::Container;
 
 const ENDLESS: [&str; 3] = ["sleep infinity", "sleep inf", "tail -f /dev/null"];
 
-/// Words with which a shell may leave a loop or exit, also from a function or by a signal.
+/// Shell commands that may end a loop or the script, directly or through a function or a signal. A script that contains
+/// one of these words anywhere is not considered endless.
 const MAY_END: [&str; 12] =
     ["break", "eval", "exec", "exit", "kill", "killall", "pkill", "return", "set", "shift", "source", "trap"];
 
@@ -23,12 +24,13 @@ pub(super) fn endless(container: &Container) -> Option<String> {
     ENDLESS.contains(&command).then(|| command.to_owned())
 }
 
-/// The head of an unconditional loop that the script reaches and never leaves.
+/// Returns the head of the script's first loop, such as `while true`, if the script certainly reaches that loop and
+/// never leaves it.
 fn endless_loop(script: &str) -> Option<&'static str> {
     let may_end = script.split(|c: char| !c.is_alphanumeric()).any(|word| MAY_END.contains(&word));
     let spaced = script.replace(['\n', ';'], " ; ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
-    // `.` reads another script, and `${NAME:?}` ends this one.
+    // `.` runs another script, which may exit. `${NAME:?}` exits if the variable is not set.
     if may_end || words.contains(&".") || script.contains(":?") {
         return None;
     }

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 const WAITING_WORDS: [&str; 8] =
     ["waiting", "retry", "refused", "unavailable", "not ready", "not yet", "no response", "timed out"];
 
-/// A job no longer polls once it has not written such a line for this long.
+/// A job counts as polling for this long after it has logged a line with one of the [`WAITING_WORDS`].
 const POLLS_WITHIN: Duration = Duration::from_secs(20);
 
 /// The log of one job over time.
@@ -17,7 +17,8 @@ pub(super) struct JobLog {
     /// The lines seen so far, with their timestamps.
     lines: HashSet<String>,
     messages: HashSet<String>,
-    /// When the job last logged something new.
+    /// The last time at which the job showed that it is working, by logging a new message without any of the
+    /// [`WAITING_WORDS`].
     pub worked: Option<Instant>,
     last_polled: Option<Instant>,
 }

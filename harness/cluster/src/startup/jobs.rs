@@ -13,13 +13,14 @@ use kube::ResourceExt;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long to wait for jobs once everything else is up: a first run should take less than three minutes.
+/// How long to wait for jobs to complete once all other workloads are up. This is short, so that a user's first
+/// Gauntlet run takes less than three minutes.
 const AWAITED_FOR: Duration = Duration::from_secs(45);
 
-/// Tracks a deployment's startup when no contract requires its jobs to complete first.
+/// Limits how long the startup waits for jobs to complete. This is used if no contract requires the jobs to complete.
 #[derive(Debug, Default)]
 pub struct AwaitedJobs {
-    /// Since when all workloads other than jobs have been up.
+    /// The time since which all workloads other than jobs have been up.
     since: Option<Instant>,
 }
 
@@ -48,19 +49,20 @@ impl AwaitedJobs {
 }
 
 impl WorkloadRef {
-    /// A copy of the workload that, if it is a job, counts as up while it runs.
+    /// Returns a copy of the workload whose completion is not awaited: if it is a job, it counts as up while it runs.
     pub fn without_end(&self) -> Self {
         Self { may_run_on: !self.is_serving(), ..self.clone() }
     }
 
-    /// Whether other workloads may be waiting for this one: it is not up, or it is a running job, even one that is not
-    /// awaited.
+    /// Whether other workloads may be waiting for this one. That is the case if it is not up, or if it is a job that
+    /// still runs, even if Gauntlet does not wait for that job to complete.
     pub fn is_pending(&self, snapshot: &Snapshot) -> bool {
         let runs = self.may_run_on && !self.is_undecided(snapshot) && self.pods(snapshot).any(|pod| is_ready(pod));
         runs || self.is_unready(snapshot)
     }
 
-    /// The pod and container in which this workload starts or works, which may be an init container.
+    /// Returns the names of the pod and the running container that this workload is waiting for: a container of an
+    /// unfinished job, or of a pod that is not ready. It may be an init container.
     pub fn working(&self, snapshot: &Snapshot) -> Option<(String, String)> {
         let mut pods = self.pods(snapshot).filter(|pod| !self.is_serving() || !is_ready(pod));
         let last_running_container =
@@ -84,7 +86,8 @@ impl WorkloadRef {
         !self.is_serving() && has_failed
     }
 
-    /// Whether this is a running job with a stub: only the real programs can show whether it completes.
+    /// Whether this is a job that still runs, and whose pod contains a stub. With a stub in place of a real program, it
+    /// cannot be decided whether the real job would complete.
     pub fn is_undecided(&self, snapshot: &Snapshot) -> bool {
         !self.is_serving() && self.pods(snapshot).any(|pod| runs_with_stub(pod))
     }
@@ -122,7 +125,7 @@ fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
 
 fn runs_with_stub(pod: &Pod) -> bool {
     let mut all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
-    // A stub for finite work exits at once.
+    // A stub with the flag `--ends` replaces a program that runs to completion, and exits at once.
     let is_about_to_end =
         |container: &Container| is_stub(container) && container.command.iter().flatten().any(|word| word == ENDS);
     pod.metadata.deletion_timestamp.is_none()
@@ -143,7 +146,8 @@ mod tests {
     use serde_json::{Value, json};
     use std::sync::Arc;
 
-    /// A job with one pod that has these containers: name, command, whether it runs or has ended.
+    /// Builds a snapshot of a job with one pod. Each container is given as its name, its command, and `true` if it is
+    /// running or `false` if it has ended.
     fn snapshot(containers: &[(&str, Value, bool)]) -> Snapshot {
         let specs: Vec<Value> =
             containers.iter().map(|(name, command, _)| json!({"name": name, "command": command})).collect();

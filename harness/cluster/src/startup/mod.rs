@@ -8,9 +8,9 @@
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
 //! - [`created`]: what the controllers of the deployment have created
-//! - [`admission`]: programs that exit before network policies have admitted their pods
-//! - [`autoscalers`]: workloads that are still below their minimum
-//! - [`delays`]: other delays that affected a pod
+//! - [`admission`]: programs that exit before NetworkPolicies have started to allow their pod's traffic
+//! - [`autoscalers`]: workloads that are still below their autoscaler's `minReplicas`
+//! - [`delays`]: other simulated delays that may explain a failure
 //! - [`jobs`]: whether to wait for a job to complete, and for how long
 //! - [`endless`]: commands that never exit
 //! - [`volumes`]: volumes held by pods on other nodes
@@ -72,11 +72,11 @@ const NO_ROOM_FOR: Duration = Duration::from_secs(10);
 /// How long a ready pod may hold another pod's volume: an update may be about to terminate it.
 const IN_USE_FOR: Duration = Duration::from_secs(5);
 
-/// On a simulated cluster, how long unready pods may stay unchanged after their probes' initial delay. This can be
-/// short, because stubs and the packaged programs that a contract asks for start at once.
+/// How long unready pods on a simulated cluster may stay unchanged, in addition to the initial delay of their probes.
+/// This can be short, because stubs start at once, and so do the packaged programs that a contract asks for.
 const STILL_FOR: Duration = Duration::from_secs(60);
 
-/// How long pods may stay unchanged when only endless jobs remain.
+/// How long pods must stay unchanged before jobs that never end are reported, once all other workloads are up.
 const ENDLESS_FOR: Duration = Duration::from_secs(5);
 
 /// The longest time for which a cluster's DNS caches an answer.
@@ -116,15 +116,18 @@ pub struct Startup {
 
 impl Startup {
     /// Creates a tracker. If the cluster `is_simulated`, the tracker assumes that missing images and nodes will not
-    /// appear later. `within` is the time that the start may take. A job that shows no sign of work gets half of that
-    /// time, because a program that waits for the job may need as long again for its next attempt.
+    /// appear later.
+    ///
+    /// `within` is the timeout for the whole startup. A job that shows no sign of work counts as stalled after half of
+    /// that time. The other half is left for a program that crashes until the job is done, and whose restart back-off
+    /// has grown in the meantime.
     pub fn new(is_simulated: bool, within: Duration) -> Self {
         Self { standstill: ProgressTracker::new(is_simulated, within / 2), ..Self::default() }
     }
 
-    /// Declares whether the deployment runs unknown programs, which may be slow to start. Such programs may use the
-    /// whole startup time. While another container is crashing, they get only as long as a job that shows no sign of
-    /// work.
+    /// Declares whether the deployment runs programs whose startup time is unknown, such as those of real images. Such
+    /// programs may be slow to start, so they may use the whole startup timeout. While another container is crashing,
+    /// however, they count as stalled after half of the timeout without progress.
     #[must_use]
     pub fn with_unknown_programs(mut self, has_unknown_programs: bool) -> Self {
         self.standstill.has_unknown_programs = has_unknown_programs;
@@ -135,7 +138,8 @@ impl Startup {
         self.standstill.is_simulated
     }
 
-    /// Follows the start of these objects. On a simulated cluster only their pods can create further objects.
+    /// Tells the tracker which objects are deployed. A simulated cluster contains nothing else, so their RBAC rules
+    /// show which pods could still create a missing object.
     #[must_use]
     pub fn with_objects(self, objects: &[serde_json::Value]) -> Self {
         let creators = if self.is_simulated() { Creators::from_objects(objects) } else { Creators::default() };
@@ -167,9 +171,9 @@ impl Startup {
         certain
     }
 
-    /// Whether a problem that seemed permanent may still resolve: a program may keep exiting while DNS gives it stale
-    /// answers. Crashes count again once those answers have expired. `pod_delays` are the delays that affected the
-    /// problem's pod.
+    /// Whether a crash loop that seemed permanent may still resolve, because the program got stale answers from the DNS
+    /// cache. The crashes are tolerated until those answers have expired. `pod_delays` are the simulated delays that
+    /// affected the problem's pod.
     pub fn is_tolerated(&mut self, now: Instant, problem: &Problem, pod_delays: &[Delay]) -> bool {
         let mut stale = pod_delays.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
         if !matches!(problem.cause, StartupCause::CrashLoop { .. }) || stale.peek().is_none() {
@@ -183,7 +187,8 @@ impl Startup {
         self.standstill.tolerated_until.is_some_and(|until| now < until)
     }
 
-    /// Takes note of the last lines that a starting workload has written, each with its timestamp.
+    /// Records the last log lines of a starting workload, which show whether it makes progress. Each line begins with a
+    /// timestamp.
     pub fn read_log(&mut self, now: Instant, job: &WorkloadRef, tail: &str) {
         self.standstill.read_log(now, job, tail);
     }
@@ -291,8 +296,8 @@ impl Startup {
     }
 }
 
-/// Whether a container has crashed too often to blame chance. A job that retries in new pods gets one more attempt,
-/// because each new pod may be hit by the cluster's delays again.
+/// Whether a container has crashed at least three times, which is too often to blame chance. A job that retries in new
+/// pods must have crashed four times, because the cluster's simulated delays may affect each new pod again.
 fn crashes_repeatedly(problem: &Problem, snapshot: &Snapshot) -> bool {
     let StartupCause::CrashLoop { restarts, .. } = problem.cause else { return false };
     restarts >= CRASH_LOOP_RESTARTS + i32::from(problem.pod_in(snapshot).is_some_and(is_finished))

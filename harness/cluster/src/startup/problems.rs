@@ -15,16 +15,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Names a workload on the cluster that is expected to come up: one of the manifests, or one that an operator or a
-/// scenario has created. Its state is looked up in a [`Snapshot`].
+/// Identifies a workload that is expected to come up on the cluster. The workload may come from the manifests, or may
+/// have been created by an operator or a scenario. Its state is looked up in a [`Snapshot`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WorkloadRef {
     pub kind: String,
     pub namespace: String,
     pub name: String,
-    /// A job or pod that is deleted some time after it finishes: if it is missing, it has finished.
+    /// Whether this is a job or pod that is deleted some time after it finishes. If such a workload is missing, it
+    /// counts as finished.
     pub is_deleted_at_end: bool,
-    /// A job whose completion is not awaited: it is up while it runs.
+    /// Whether this is a job whose completion is not awaited, so that it counts as up while it runs.
     pub may_run_on: bool,
     /// The number of pods, if it is a [group of bare pods](gauntlet_core::manifests::bare_pods).
     pub group_size: Option<i32>,
@@ -155,8 +156,8 @@ impl WorkloadRef {
         }
     }
 
-    /// The `ready` and `wanted` pods, or `None` if the object has not been seen or reconciled. Its status lags behind
-    /// its pods, so only existing ready pods count.
+    /// Returns the numbers of ready and of desired pods, or `None` if the snapshot lacks the workload or its status.
+    /// The status may lag behind the pods, so the first number is capped at the number of pods that are actually ready.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
         let group_counts = self.group_size.map(|size| {
             let staying =
@@ -301,7 +302,8 @@ impl WorkloadRef {
         has_none.then(|| StartupCause::PodsRefused { message: message.to_owned() })
     }
 
-    /// The workload's pod template, for a workload that cannot even create its pods.
+    /// Returns the workload's pod template. It shows which objects the pods need, even if the workload cannot create
+    /// any pods.
     fn template(&self, snapshot: &Snapshot) -> Option<PodSpec> {
         let place = self.place();
         match self.kind.as_str() {
@@ -318,7 +320,8 @@ impl WorkloadRef {
     }
 }
 
-/// The pod spec of a StatefulSet, without the volumes that its controller replaces: those named like a PVC template.
+/// Returns the pod spec of a StatefulSet, without the volumes that have the name of one of its `volumeClaimTemplates`.
+/// The controller replaces those volumes, so the objects that they refer to need not exist.
 pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> {
     let mut pod_spec = set.template.spec.clone()?;
     let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|pvc| pvc.name_any() == name);

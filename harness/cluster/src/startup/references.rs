@@ -1,5 +1,5 @@
-//! Looks up which of the objects that pods need in order to start, such as Secrets and PVCs, exist on the cluster. Also
-//! reads the events that say why the API refuses a workload's pods.
+//! Looks up the objects that pods need in order to start, such as Secrets and PVCs, to find out which are missing. Also
+//! reads the Events that say why the API refuses a workload's pods.
 
 use crate::access::Access;
 use gauntlet_core::manifests::workload;
@@ -27,8 +27,8 @@ pub struct Existing {
     multi_attach_pods: BTreeSet<(String, String)>,
     /// The provisioner of each storage class.
     provisioners: BTreeMap<String, String>,
-    /// The last event message by kind, namespace and name of its object: why the API refuses pods, or why a probe
-    /// failed.
+    /// The message of the last relevant Event of each object, by the object's kind, namespace and name. Such a message
+    /// says, for example, why the API refuses pods or why a probe failed.
     events: BTreeMap<[String; 3], String>,
 }
 
@@ -82,7 +82,8 @@ impl Existing {
         }
     }
 
-    /// Why the API refused pods of a workload, or a pod's probe, sandbox or `hostPath` failed, if that has happened.
+    /// Returns the message of the object's last failure Event, if there is one. For a workload, it says why the API
+    /// refused its pods. For a pod, it says why a probe, the sandbox or a `hostPath` mount failed.
     pub fn event_message(&self, kind: &str, namespace: &str, name: &str) -> Option<&str> {
         self.events.get(&[kind, namespace, name].map(str::to_owned)).map(String::as_str)
     }
@@ -119,7 +120,7 @@ impl Existing {
         }
     }
 
-    /// Whether an object exists; only for the kinds that pods refer to.
+    /// Whether an object exists. Always false for kinds that are not looked up, because pods do not refer to them.
     pub fn has(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.names.get(kind).is_some_and(|names| names.contains(&(namespace.to_owned(), name.to_owned())))
     }
@@ -144,7 +145,7 @@ impl Existing {
         self.names.get(kind).is_some_and(|names| !names.contains(&(namespace.to_owned(), name.to_owned())))
     }
 
-    /// The missing objects that these pods refer to, as `kind name`.
+    /// Returns the missing objects that a pod with this spec refers to, as in `Secret tls`.
     pub fn missing(&self, namespace: &str, spec: &PodSpec) -> Vec<String> {
         let references = references(spec);
         let objects = references.iter().filter(|(kind, name)| self.lacks(kind, namespace, name));
@@ -192,7 +193,7 @@ fn is_exclusive(pvc: &DynamicObject) -> bool {
     modes.is_some_and(|modes| !modes.is_empty() && modes.iter().all(|mode| mode == "ReadWriteOnce"))
 }
 
-/// Kind and name of everything without which the pod does not start.
+/// Returns the kind and name of each object that the pod needs in order to start.
 fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
     let mut spec = spec.clone();
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);

@@ -33,20 +33,23 @@ struct ContainerProgress {
 enum Step {
     /// The workload is up, or the job has completed.
     Up,
-    /// This pod serves or has succeeded.
+    /// The named pod has succeeded, or is ready and belongs to a long-running workload.
     Pod(String),
-    /// This init container of this pod has completed.
+    /// An init container has completed. The fields are the names of the pod and of the container.
     Initialized(String, String),
 }
 
-/// What was seen of one workload.
+/// The observations of one workload.
 #[derive(Debug, Default)]
 struct WorkloadProgress {
-    /// When each step was reached, if it still applies.
+    /// The time at which each step was reached. A step is removed if it no longer holds, for example if the pod is no
+    /// longer ready.
     reached: HashMap<Step, Instant>,
-    /// By pod and container: the restart count, and when it was first seen.
+    /// The current restart count of each container, and the time at which that count was first seen. The key is the
+    /// names of the pod and of the container.
     attempts: HashMap<(String, String), (i32, Instant)>,
-    /// The start time of the latest attempt in which a container crashed after it had crashed before.
+    /// The start time of the latest failed attempt of any container that crashes repeatedly. An attempt is one start of
+    /// a container.
     failed_attempt: Option<Instant>,
     /// The state of the workload's pods, and when it last changed.
     state: Option<(Vec<PodState>, Instant)>,
@@ -57,7 +60,7 @@ struct WorkloadProgress {
 #[derive(Debug, Default)]
 pub(super) struct ProgressTracker {
     pub is_simulated: bool,
-    /// Some programs may take long to start, also on a simulated cluster.
+    /// Whether the deployment runs programs that may be slow to start, even on a simulated cluster.
     pub has_unknown_programs: bool,
     /// How long a running job may show no sign of work.
     job_quiet_for: Duration,
@@ -100,14 +103,14 @@ impl ProgressTracker {
         self.workloads.entry(job.clone()).or_default().log.read(now, tail);
     }
 
-    /// Takes note that the current attempt of the problem's container has failed, as earlier ones did.
+    /// Records that the problem's container, which crashes repeatedly, has also crashed in its current attempt.
     pub fn note_crash(&mut self, problem: &Problem) {
         let tracked = self.workloads.entry(problem.workload.clone()).or_default();
         let attempt = problem.pod.clone().zip(problem.container.clone()).and_then(|key| tracked.attempts.get(&key));
         tracked.failed_attempt = tracked.failed_attempt.max(attempt.map(|(_, begun)| *begun));
     }
 
-    /// When anything last made progress.
+    /// Returns the last time at which any workload made progress.
     pub fn progress(&self) -> Option<Instant> {
         let reached = self.workloads.values().flat_map(|tracked| tracked.reached.values().copied());
         reached.chain(self.begun).chain(self.tolerated_until).max()
@@ -118,8 +121,8 @@ impl ProgressTracker {
         self.workloads.get(workload).is_some_and(|tracked| tracked.failed_attempt > moment)
     }
 
-    /// Whether the crashed container is still starting in another replica. Replicas that start together may make each
-    /// other fail once, for example when both migrate a database.
+    /// Whether another replica of the workload is still starting the same container that has crashed here. Replicas
+    /// that start together may make each other fail once, for example when both migrate a database.
     pub fn starts_in_another_replica(&self, now: Instant, crash: &Problem, snapshot: &Snapshot) -> bool {
         let Some((tracked, container)) = self.workloads.get(&crash.workload).zip(crash.container.as_ref()) else {
             return false;
@@ -132,7 +135,7 @@ impl ProgressTracker {
         })
     }
 
-    /// When the workload last changed, or its log showed work.
+    /// Returns the last time at which the workload's pods changed or its log showed that it is working.
     pub fn last_change(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<Instant> {
         let tracked = self.workloads.get(workload)?;
         let may_work =
@@ -190,7 +193,8 @@ pub(super) fn pod_state(pod: &Pod) -> PodState {
     PodState { name: pod.name_any(), is_ready: is_ready(pod), containers: containers.collect() }
 }
 
-/// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.
+/// Returns how long a pod may stay unready without any change. This is at least [`STILL_FOR`]. Once all its containers
+/// run, it is longer if the startup and readiness probes allow more time.
 pub(super) fn ready_within(pod: &Pod) -> Duration {
     let statuses = pod.status.as_ref().and_then(|status| status.container_statuses.as_ref());
     if !statuses.is_some_and(|statuses| statuses.iter().all(is_running)) {

@@ -8,8 +8,8 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::time::Duration;
 
-/// How long a container without a readiness probe has to run: Kubernetes counts it as ready at once, even if it is
-/// about to exit.
+/// How long a container without a readiness probe has to run before it counts as steady. Kubernetes counts such a
+/// container as ready at once, even if it is about to exit.
 const RUNS_FOR: Duration = Duration::from_secs(5);
 
 /// The conditions that keep these workloads from their steady state; empty once it is reached. `now` is compared with

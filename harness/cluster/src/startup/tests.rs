@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 const POD: &str = "web-5d-a";
 
-/// A Deployment `web` with one pod in that state, and a Deployment `db` that is ready or not.
+/// Builds a snapshot with two Deployments: `web`, whose only container has the status `container`, and `db`, which is
+/// ready if `is_db_ready`.
 fn snapshot(container: &Value, is_db_ready: bool) -> Snapshot {
     let deployment = |name: &str, ready: i32| {
         let template =
@@ -135,7 +136,7 @@ fn a_crash_loop_is_certain_once_starting_workloads_stall() {
     for (is_simulated, looks, expected) in [
         (true, [(0, &one, false), (59, &two, false)], None),
         (true, [(0, &one, false), (60, &two, false)], Some(2)),
-        // The container has not been restarted since.
+        // The container has not been restarted since the database stalled.
         (true, [(0, &two, false), (60, &two, false)], None),
         (true, [(0, &two, false), (60, &three, false)], Some(3)),
         // The database has come up, and the container may have been waiting for it.
@@ -409,7 +410,8 @@ fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
     snapshot
 }
 
-/// The second at which the wait ends, if `web` crashes with the kubelet's back-off beside this job.
+/// Simulates a startup in which `web` keeps crashing with the kubelet's back-off, while `job` is in the state that
+/// `migration` returns for each second. Returns the second at which the startup is declared to have failed.
 fn fails_at(job: &WorkloadRef, migration: impl Fn(u64) -> Migration) -> Option<u64> {
     let workloads = [both(), vec![job.clone()]].concat();
     let existing = Existing::default();

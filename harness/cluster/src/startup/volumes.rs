@@ -13,7 +13,8 @@ use kube::ResourceExt;
 const REVISION: &str = "pod-template-hash";
 
 impl WorkloadRef {
-    /// Why the pod does not get its volume, if a ready pod of the same workload is using that volume.
+    /// Returns the cause `VolumeInUse` if the pod cannot attach its volume because a ready pod of the same workload
+    /// uses that volume on another node.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         // The Multi-Attach event remains after the pod has got its volume, so ignore it once a container has started.
         let has_begun = statuses(pod).any(|status| {
@@ -88,7 +89,7 @@ mod tests {
             ("1", "n2", &waits, "ReadWriteOnce", true, false, None),
         ] {
             let waiting = pod("b", revision, node, state, false);
-            // A Deployment's own pods are those of its present and of its earlier revisions.
+            // Pod `a` belongs to the Deployment even if it is from an earlier revision.
             let pods = vec![pod("a", "1", "n1", &runs, is_other_ready), waiting.clone()];
             let snapshot = Snapshot { pods, ..Snapshot::default() };
             let workload = WorkloadRef::new("Deployment", "shop", "web");

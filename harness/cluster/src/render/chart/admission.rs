@@ -1,5 +1,6 @@
-//! Checks what Helm has rendered for a cluster, before Helm changes anything there. Because of `lookup` and the
-//! cluster's capabilities, the objects may differ from what the user confirmed.
+//! Checks the objects that Helm has rendered for a cluster, before Helm changes anything there. The user has confirmed
+//! the output of `helm template`. The objects for the real cluster may differ from that, because templates can use
+//! `lookup` and the cluster's capabilities.
 
 use super::{Package, hooks};
 use crate::access::{Access, MANAGER};

@@ -23,7 +23,8 @@ const LINKED: &str = "chart";
 /// A chart's path or name, its repository and its version.
 type Source = (PathBuf, Option<String>, Option<String>);
 
-/// The archive of a chart in a directory, a file or a repository. Each is loaded once, since applications share charts.
+/// Returns the archive of a chart that is in a directory, a file or a repository. The result is cached, since several
+/// applications may use the same chart.
 pub(super) async fn load(chart: &Path, settings: &Settings) -> Result<Vec<u8>, NotRendered> {
     static LOADED: Mutex<BTreeMap<Source, Result<Vec<u8>, NotRendered>>> = Mutex::const_new(BTreeMap::new());
     let source = (chart.to_owned(), settings.repository.clone(), settings.version.clone());
@@ -108,8 +109,8 @@ fn lock(chart: &Path) -> Result<Value, Error> {
     yaml::parse(&file.display().to_string(), &text_of(&file)?).map_err(|error| Error::input(error.to_string()))
 }
 
-/// The dependencies with these comma-separated names, without duplicates. Each has the version from the lock file, or
-/// else its declared version.
+/// Returns the chart's dependencies that are listed in the comma-separated `names`, without duplicates. Each has the
+/// version from the lock file, or else its declared version.
 fn locked_dependencies(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
     let mut locked_dependencies = Vec::new();
     for declared in list(metadata, "dependencies")

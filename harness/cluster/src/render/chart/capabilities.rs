@@ -1,5 +1,6 @@
-//! Makes `helm install` see the APIs of `--api-versions`. `helm install` has no such option and asks the cluster, so
-//! placeholder CRDs define the missing APIs while it runs.
+//! Makes `helm install` see the APIs that the user has named with `--api-versions`. Unlike `helm template`,
+//! `helm install` has no such option and asks the cluster. So while it runs, placeholder CRDs define the APIs that the
+//! cluster lacks.
 
 use crate::access::Access;
 use crate::apply::{self, await_served};
@@ -39,7 +40,7 @@ impl Placeholders {
         Ok(Self(names))
     }
 
-    /// Deletes the placeholders, so that a later input can install the real CRDs.
+    /// Deletes the placeholders, so that a chart or manifest that is applied later can install the real CRDs.
     pub(super) async fn remove(self, access: &Access) -> Result<(), Error> {
         let api = &Api::<CustomResourceDefinition>::all(access.client.clone());
         for name in &self.0 {

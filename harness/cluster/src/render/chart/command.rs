@@ -1,7 +1,8 @@
 //! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, a post-renderer also sees
 //! hooks.
 //!
-//! Helm renders the chart again, so it is confined, and reaches the API through a proxy that keeps the credentials.
+//! Helm executes the chart's templates, which are not trusted. It therefore runs in a sandbox, and reaches the API
+//! through a proxy, so that it never sees the cluster's credentials.
 
 use super::admission::admitted;
 use super::capabilities::Placeholders;
@@ -18,10 +19,12 @@ use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStdin, ChildStdout, Command};
 
-/// Starts Helm with this process's pipes as descriptors 3 and 4, which its plugin inherits.
+/// A shell script that starts Helm with the pipes from and to Gauntlet as file descriptors 3 and 4. Helm's
+/// post-renderer plugin inherits them.
 const WITH_PIPES: &str = r#"exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null"#;
 
-/// The post-renderer plugin. It sends the manifests and a zero byte to this process, and prints the answer.
+/// The shell script of the post-renderer plugin. It sends the rendered manifests to Gauntlet, followed by a zero byte,
+/// and then prints the manifests that Gauntlet sends back.
 const RELAY: &str = r"cat >&4 && printf '\000' >&4 && cat <&3";
 
 /// Parts of Helm's errors that are about the cluster or the user's permissions, and say nothing about the chart.
@@ -33,7 +36,7 @@ const CLUSTER_ERRORS: [&str; 5] = [
     "etcdserver: ",
 ];
 
-/// What Helm does with a release.
+/// A Helm subcommand that acts on a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "lowercase")]
 pub enum Step {
@@ -56,14 +59,14 @@ pub struct Helm<'a> {
     pub change: &'a (dyn Fn(Vec<Value>) -> Vec<Value> + Sync),
 }
 
-/// How a command has ended.
+/// The result of a Helm command.
 #[derive(Default)]
 pub struct Ended {
     /// The objects that Helm rendered, after Gauntlet's changes. Only an installation and an upgrade render objects.
     pub objects: Vec<Value>,
     /// The same objects before Gauntlet's changes.
     pub unchanged: Vec<Value>,
-    /// Helm's error.
+    /// Helm's error message, if the command failed.
     pub failure: Option<String>,
 }
 
@@ -123,7 +126,7 @@ impl Helm<'_> {
                 "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]},
             });
             helm.write("plugins/gauntlet/plugin.yaml", plugin.to_string())?;
-            // Use client-side patches, as for every release that Helm 3 installed.
+            // Use client-side patches, as Helm does for every release that was installed with Helm 3.
             command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);
             command.args((self.step == Step::Upgrade).then_some("--reset-values"));
             command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(helm)?);
@@ -156,8 +159,8 @@ impl Helm<'_> {
     }
 }
 
-/// Serializes an object of the run as YAML. Helm rewrites the document, and would then mistake one that begins with a
-/// brace for JSON.
+/// Adds the run's label to an object, and serializes it as YAML. The top level is written as `key: value` lines and not
+/// as JSON: Helm rewrites the document, and if the result began with a brace, Helm would mistake it for JSON.
 fn document(mut object: Value, run: &str) -> String {
     apply::label(&mut object, run);
     hooks::keep_if_failed(&mut object);

@@ -1,6 +1,6 @@
-//! The caller's settings for chart repositories: what `helm repo add` and `helm registry login` have recorded.
+//! Reads the user's settings for chart repositories, which `helm repo add` and `helm registry login` have recorded.
 //!
-//! The locations are those of <https://helm.sh/docs/helm/helm/>.
+//! The locations of the files are documented at <https://helm.sh/docs/helm/helm/>.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -12,10 +12,11 @@ use serde_json::{Value, json};
 use std::fs::File;
 use std::path::PathBuf;
 
-/// The keys of a repository that name files for TLS.
+/// The keys of an entry in `repositories.yaml` whose values are paths of TLS files.
 const TLS_FILES: [&str; 3] = ["caFile", "certFile", "keyFile"];
 
-/// A Helm that has network access and the credentials to fetch from a URL. Never use it to render templates.
+/// Prepares a Helm process that has network access and the user's credentials for fetching from `url`. Never use it to
+/// render templates, which must not see the credentials.
 pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
     let mut helm = Confined::new("helm")?.with_downloads();
     if let Some(file) = repositories_file() {
@@ -57,8 +58,9 @@ fn repositories_file() -> Option<PathBuf> {
     path_in("HELM_REPOSITORY_CONFIG").or_else(|| Some(settings_directory()?.join("repositories.yaml")))
 }
 
-/// A `config.json` with the credentials for one registry, from Helm's settings or else from Docker's.
-/// A credential helper is asked here, since it could not reach its keys from the sandbox.
+/// Builds a `config.json` with the credentials for one registry, from Helm's settings or else from Docker's. If the
+/// settings name a credential helper, it is run here and not by Helm, because it could not reach its keys from inside
+/// the sandbox.
 fn registry_settings(registry: &str) -> Option<Value> {
     let is_docker_hub = ["docker.io", "registry-1.docker.io"].contains(&registry);
     let server = if is_docker_hub { "https://index.docker.io/v1/" } else { registry };

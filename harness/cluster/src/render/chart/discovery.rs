@@ -1,5 +1,6 @@
-//! A fake API server on loopback for `helm template`, with a version and APIs but no objects. Without a server, Helm
-//! shows charts every API group that it was compiled with, including removed ones such as `policy/v1beta1`.
+//! A fake API server on loopback for `helm template`. It reports a Kubernetes version and its APIs, but has no objects.
+//! Without a server, Helm tells a chart that every API group compiled into Helm is available, including removed ones
+//! such as `policy/v1beta1`.
 
 use super::capabilities::parts;
 use futures::StreamExt;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::net::{TcpListener, TcpStream};
 
-/// What a chart sees in `.Capabilities`.
+/// The Kubernetes version and the APIs that a chart sees in `.Capabilities`.
 pub(in crate::render) struct Discovery {
     /// As in `1.32.3`.
     version: String,
@@ -33,7 +34,7 @@ impl Discovery {
         Self { version, minor, apis }
     }
 
-    /// Answers until no connection can be accepted.
+    /// Serves requests until accepting a connection fails, and returns that error.
     pub async fn serve(&self, listener: TcpListener) -> std::io::Error {
         let mut connections = FuturesUnordered::new();
         loop {

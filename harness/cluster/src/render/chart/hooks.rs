@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-/// The annotation that makes an object a hook, with the events at which Helm creates it.
+/// The annotation that makes an object a hook. Its value lists the events, such as `pre-install`, at which Helm creates
+/// the object.
 pub const HOOK: &str = "helm.sh/hook";
 
 const DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
@@ -33,8 +34,8 @@ pub fn is_transient(object: &Value) -> bool {
     is_hook(object) && (ends || annotation_values(object, DELETE_POLICY).contains(&"hook-succeeded"))
 }
 
-/// Keeps Helm from deleting a failed hook together with its log. The delete policy is renamed to one that Helm ignores,
-/// because removing it would make Helm's default apply.
+/// Keeps Helm from deleting a failed hook together with its log. The delete policy `hook-failed` is replaced by `kept`,
+/// which Helm ignores. Simply removing the policy could make Helm's default policy apply.
 pub(super) fn keep_if_failed(object: &mut Value) {
     let policies = annotation_values(object, DELETE_POLICY);
     if policies.contains(&"hook-failed") {

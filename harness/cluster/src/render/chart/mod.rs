@@ -1,10 +1,11 @@
 //! Helm charts. `helm template` renders a chart for planning and for `lint`; on a cluster, Helm renders it again.
 //!
 //! - `archive`: loads a chart and its dependencies as one archive
-//! - `remote`: fetches charts from repositories; `credentials`: the caller's logins for those repositories
+//! - `remote`: fetches charts from repositories; `credentials`: the user's logins for those repositories
 //! - `discovery`: the version and the APIs that `helm template` sees
-//! - [`command`]: Helm on a cluster; `admission`: what it may create there; `capabilities`: the APIs that it sees
-//! - [`hooks`]: when a hook exists; `post_renderers`: kustomizations of Helm's output
+//! - [`command`]: runs Helm against a cluster; `admission`: checks which objects Helm may create there
+//! - `capabilities`: makes `helm install` see additional APIs
+//! - [`hooks`]: interprets hook annotations; `post_renderers`: applies kustomizations to Helm's output
 
 mod admission;
 mod archive;
@@ -37,8 +38,8 @@ use tokio::net::TcpListener;
 /// The file that makes a directory a chart.
 pub const CHART: &str = "Chart.yaml";
 
-/// The arguments of `helm template`. The output goes to files: with a server, Helm refuses to print an object whose
-/// kind the server lacks, but does not check objects that it writes to files.
+/// The arguments of `helm template`. The output goes to files and not to stdout. When Helm talks to a server, it
+/// refuses to print an object of a kind that the server does not know, but it skips this check for files.
 const TEMPLATE: [&str; 5] =
     ["template", "--dry-run=server", "--output-dir=out", "--disable-openapi-validation", "--qps=1000"];
 
@@ -67,7 +68,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The options of every command that renders, apart from the files of values.
+    /// Returns the options to pass to every Helm command that renders the chart, except for `--values`.
     fn options(&self) -> Vec<String> {
         let set = self.set.iter().map(|set| format!("--set={set}"));
         let strings = self.set_string.iter().map(|set| format!("--set-string={set}"));
@@ -90,7 +91,7 @@ pub struct Package {
     pub objects: Vec<Value>,
     /// The content of `crds/`. Post-renderers never see these objects, so the run applies them itself.
     pub definitions: Vec<Value>,
-    /// The hooks of tests, upgrades, rollbacks and the deletion.
+    /// The hooks that run only after the installation: for tests, upgrades, rollbacks or the uninstallation.
     pub later_hooks: Vec<Value>,
 }
 
@@ -134,8 +135,8 @@ impl Package {
             .collect()
     }
 
-    /// The final arguments of a Helm command that renders the chart. Also writes the values files and the archive that
-    /// the arguments name into Helm's directory.
+    /// Returns the arguments with which every Helm command that renders the chart ends: the namespace, the values, the
+    /// release name and the chart. Also writes the values files and the chart's archive into Helm's working directory.
     fn arguments(&self, helm: &Confined) -> Result<Vec<OsString>, Error> {
         let mut arguments: Vec<OsString> = vec!["--namespace".into(), self.namespace().into()];
         for (index, values) in self.values.iter().enumerate() {
@@ -192,7 +193,7 @@ impl Package {
 #[derive(Debug)]
 pub struct Chart {
     pub package: Arc<Package>,
-    /// What an installation creates.
+    /// The objects that an installation creates, with the files that they come from.
     pub documents: Vec<Document>,
     pub by: Renderer,
 }
@@ -223,7 +224,7 @@ impl Document {
     }
 }
 
-/// Whether this names a chart: its directory, an archive that `helm package` has made, or one that [`is_remote`].
+/// Whether the path names a chart: a chart's directory, an archive from `helm package`, or a [remote chart](is_remote).
 pub fn is_chart(path: &Path) -> bool {
     let is_archive = path.extension().is_some_and(|extension| extension == "tgz") && path.is_file();
     path.join(CHART).is_file() || is_archive || is_remote(path)
@@ -306,7 +307,7 @@ async fn metadata(helm: &Confined, chart: &Path) -> Result<Value, Error> {
     yaml::parse(CHART, &text).map_err(|problem| Error::input(problem.to_string()))
 }
 
-/// What Helm prints for a command that needs no cluster.
+/// Runs a Helm command that needs no cluster, and returns its stdout.
 async fn output(helm: &Confined, arguments: Vec<OsString>) -> Result<String, Error> {
     let ended = helm.output(arguments).await?;
     let output = ended.map_err(|limit| Error::input(limit.to_string()).hint(render::TO_NEED_LESS))?;
@@ -331,7 +332,8 @@ fn only_file(helm: &Confined, directory: &str) -> Result<Vec<u8>, Error> {
     helm.read(&first().with_context(|| "cannot find the archive that helm has made")?.path())
 }
 
-/// Joins the files that Helm wrote into `out`, as Helm would have printed them. `log` has a line for each document.
+/// Concatenates the documents that Helm wrote to files in `out`, in the order in which Helm would have printed them.
+/// The order comes from `log`, Helm's stdout, which has a line `wrote out/FILE` for each document.
 fn written(log: &str, read: impl Fn(&str) -> Result<Vec<u8>, Error>) -> Result<String, Error> {
     let mut files: BTreeMap<&str, VecDeque<String>> = BTreeMap::new();
     let order: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("wrote out/")).collect();

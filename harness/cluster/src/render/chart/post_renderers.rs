@@ -1,4 +1,5 @@
-//! Applies kustomizations to Helm's output, as Flux's `postRenderers` do. They see neither hooks nor `crds/`.
+//! Applies kustomizations to Helm's output, as Flux's `postRenderers` do. The kustomizations are not applied to hooks
+//! or to the objects in `crds/`.
 
 use super::{Document, hooks};
 use crate::render::{self, KUSTOMIZATIONS};

@@ -1,5 +1,5 @@
-//! Fetches charts from repositories. The Helm process that fetches has the caller's credentials, and cannot read the
-//! input.
+//! Fetches charts from repositories. The Helm process that fetches a chart has the user's credentials, and cannot read
+//! the manifests under test.
 
 use super::credentials::{self, url_of};
 use super::{CHART, only_file, output};
@@ -12,9 +12,11 @@ use std::path::Path;
 
 /// A chart of a repository.
 pub struct Remote<'a> {
-    /// The chart's name in the repository. Without a repository, a name that [`is_remote`].
+    /// The chart's name in `repository`. If there is no `repository`, this is a full reference such as
+    /// `oci://example.com/shop`: see [`is_remote`].
     pub name: &'a str,
-    /// A URL. For a dependency, also `@NAME` or `alias:NAME` after `helm repo add`.
+    /// The repository's URL. For a dependency, it may also be `@NAME` or `alias:NAME`, where `NAME` was registered with
+    /// `helm repo add`.
     pub repository: Option<&'a str>,
     /// A version or a range; by default the latest.
     pub version: Option<&'a str>,
@@ -27,8 +29,8 @@ impl Remote<'_> {
         Ok(only_file(&helm, "archive")?)
     }
 
-    /// Unpacks the chart into a directory. Helm can write only below `writable`, whatever the directory and the chart
-    /// are called.
+    /// Fetches the chart and unpacks it into `directory`. The sandbox lets Helm write only below `writable`, so a
+    /// crafted directory or chart name cannot make it write elsewhere.
     pub async fn unpack(&self, directory: &Path, writable: &Path) -> Result<(), NotRendered> {
         self.pull(vec!["--untar".into(), "--untardir".into(), directory.into()], Some(writable)).await.map(drop)
     }

@@ -1,5 +1,5 @@
-//! Lets kustomize render `helmCharts`. Kustomize unpacks remote charts next to the kustomization, so it runs on a copy.
-//! It starts Helm through `helm.sh`.
+//! Lets kustomize render `helmCharts`. Kustomize unpacks remote charts next to the kustomization, so it is run on a
+//! temporary copy of the user's files. Kustomize starts Helm through the wrapper script `helm.sh`.
 
 use super::mirror::Mirror;
 use super::references::{ChartEntry, References};
@@ -53,7 +53,8 @@ pub(super) async fn run(
     }
 }
 
-/// Unpacks a remote chart where kustomize looks for it. The Helm that kustomize starts has no credentials.
+/// Fetches a remote chart, and unpacks it where kustomize looks for it. This is done in advance because the Helm that
+/// kustomize starts has no credentials.
 async fn fetch(entry: &ChartEntry, mirror: &Mirror) -> Result<(), NotRendered> {
     let home = mirror.path(&entry.home);
     let Some(url) = entry.fetched_from.as_deref().filter(|_| !home.join(&entry.name).exists()) else { return Ok(()) };
