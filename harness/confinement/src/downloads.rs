@@ -1,4 +1,5 @@
-//! Whether the user lets renderers download charts and bases, and the files and variables that downloads need.
+//! Decides whether renderers may download charts and bases, and lists the files and environment variables that
+//! downloads need.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -24,7 +25,7 @@ const CA_VARIABLES: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINF
 
 const PROXY_VARIABLES: [&str; 6] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
 
-/// False if the caller has set [`VARIABLE`] to `never`.
+/// Whether downloads are allowed. They are, unless the user has set the environment variable [`VARIABLE`] to `never`.
 pub fn are_allowed() -> bool {
     std::env::var_os(VARIABLE).is_none_or(|value| value != "never")
 }

@@ -1,4 +1,4 @@
-//! The paths that this process may read as input, and may let a renderer read.
+//! Keeps the list of *granted* paths, which this process may read as input and may let a renderer read.
 //!
 //! Only two kinds of paths are granted: paths that the user has named, and temporary directories that Gauntlet has
 //! filled. **Never grant a path that was read from a repository.** A grant never covers a `.git` below the granted
@@ -33,20 +33,21 @@ fn grant(path: PathBuf) {
     }
 }
 
-/// Allows [the repository](repository_of) of a deployment that the caller has named.
-/// A path that does not exist is reported when it is read.
+/// Grants [the repository](repository_of) that contains a deployment which the user has named. If the path does not
+/// exist, nothing is granted, and the error is reported later, when the path is read.
 pub fn allow_repository(named_path: &Path) {
     repository_of(named_path).into_iter().for_each(grant);
 }
 
-/// Allows the repository around the working directory, if there is one, for manifests from standard input.
+/// Grants the repository that contains the working directory, if there is one. This is used if the manifests come from
+/// standard input.
 pub fn allow_working_directory() {
     let enclosing_repository = || enclosing_root(&std::env::current_dir().ok()?);
     repository_of_symlink(Path::new(".")).or_else(enclosing_repository).into_iter().for_each(grant);
 }
 
-/// Allows one file, pipe or directory that the caller has named, such as a values file. If the path goes through a
-/// symlink in a repository, it is allowed only if it stays inside that repository.
+/// Grants one file, pipe or directory that the user has named, such as a values file. If the path goes through a
+/// symlink in a repository, it is granted only if it stays inside that repository.
 pub fn allow_path(named_path: &Path) {
     let Ok(target) = Target::new(named_path) else { return };
     if repository_of_symlink(named_path).is_none_or(|repository| is_beneath(&target.path, &repository)) {
@@ -54,7 +55,7 @@ pub fn allow_path(named_path: &Path) {
     }
 }
 
-/// Checks a path that the caller has named for output.
+/// Checks that it is safe to write to an output path that the user has named.
 ///
 /// # Errors
 /// The path goes through a symlink in a repository that leads out of that repository, into `.git`, or nowhere.
@@ -69,7 +70,7 @@ pub fn check_output(named_path: &Path) -> Result<(), Error> {
         .hint("remove the link, or name its target"))
 }
 
-/// Whether a path, whose links are resolved, may be read.
+/// Whether a path may be read. Its symlinks must already be resolved.
 pub fn is_readable(resolved: &Path) -> bool {
     GRANTS.lock().iter().any(|grant| is_beneath(resolved, &grant.path))
 }
@@ -92,14 +93,15 @@ impl Target {
         Ok(Self { handle, path })
     }
 
-    /// The path by which exactly this file is opened.
+    /// Returns a path in `/proc/self/fd` that opens exactly this file, even if a symlink in the original path has
+    /// changed.
     pub fn handle(&self) -> PathBuf {
         format!("/proc/self/fd/{}", self.handle.as_raw_fd()).into()
     }
 }
 
-/// The granted paths, and the same paths split into trees that contain no `.git`. The split is needed because Landlock
-/// cannot deny a part of a tree that it allows.
+/// Returns the granted paths, and a list of files and subdirectories that covers the same paths except for each `.git`.
+/// The second list is needed because Landlock cannot deny a part of a directory that it allows.
 pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
     let all: Vec<Arc<Grant>> = GRANTS.lock().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
     let trees = all.iter().flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path))));
@@ -123,8 +125,8 @@ fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
     listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect()
 }
 
-/// The paths below `top` that must not be read: each `.git`, and the temporary directory if it is in the repository,
-/// since it holds the files of other programs.
+/// Returns the paths below `top` that must not be read. These are all `.git` entries, and the system's temporary
+/// directory if it is below `top`, since it holds the files of other programs.
 fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
     let temporary = std::env::temp_dir().canonicalize().ok();
     let mut hidden = BTreeSet::new();

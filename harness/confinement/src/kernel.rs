@@ -8,10 +8,11 @@ use gauntlet_core::Error;
 use gauntlet_programs::notice::notice;
 use std::sync::Once;
 
-/// The network access of a program that may reach only an API server. The port number does not matter for these checks.
+/// The network access of a program that may reach only an API server. It is used only to ask whether the kernel can
+/// enforce such a rule, so the port number does not matter.
 pub const ONE_PORT: Network = Network::Port(0);
 
-/// Checks that the kernel can confine every program that Gauntlet starts for its input.
+/// Checks that the kernel can confine every program that Gauntlet runs on the user's input, such as Helm.
 ///
 /// # Errors
 /// The kernel cannot confine them. This is reported as invalid input.

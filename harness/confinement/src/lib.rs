@@ -1,6 +1,6 @@
-//! Isolates the input, which may be an untrusted pull request, from the rest of the caller's machine.
+//! Isolates the input, which may be an untrusted pull request, from the rest of the user's machine.
 //!
-//! - [`grants`]: the paths that the caller has named; this process reads no other paths as input
+//! - [`grants`]: the paths that the user has named; this process reads no other paths as input
 //! - `repository`: finds the repository that a named path belongs to
 //! - `reader`: opens input files; `program`: starts a program that interprets input
 //! - `limits`: limits the time, memory and output of such a program; [`downloads`]: its network access

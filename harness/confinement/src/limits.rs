@@ -11,10 +11,10 @@ use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
-/// The maximum size of a text of manifests, in MiB.
+/// The maximum size of an input file or of a renderer's output, in MiB.
 pub const TEXT_MIB: u64 = 64;
 
-/// What one run of a renderer may use.
+/// The resource limits for one execution of a renderer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     time: Duration,
@@ -43,7 +43,7 @@ impl fmt::Display for Exceeded {
     }
 }
 
-/// What Go's runtime prints when it gets no more memory.
+/// The messages that Go's runtime prints when it runs out of memory.
 const OUT_OF_MEMORY: [&str; 4] = [
     "fatal error: runtime: out of memory",
     "fatal error: out of memory",
@@ -72,7 +72,7 @@ impl Limits {
         unsafe { command.pre_exec(prepare) };
     }
 
-    /// Runs a command to its end, or kills it at the first limit.
+    /// Runs a command to completion, or kills it as soon as it exceeds a limit.
     ///
     /// # Errors
     /// No process could be started, or its output cannot be read.
@@ -87,7 +87,7 @@ impl Limits {
             io::Result::Ok(Output { status: child.wait().await?, stdout, stderr })
         };
         let ended = tokio::time::timeout(self.time, ended).await;
-        // A child that has ended has no id.
+        // Kill the child if it is still running. If it has ended, `id()` returns `None`.
         child.id().into_iter().for_each(kill_with_descendants);
         Ok(match ended {
             Err(_) => Err(Exceeded::Time(self.time)),
@@ -107,8 +107,9 @@ impl Limits {
     }
 }
 
-/// Kills a process and its descendants, such as the Helm and git that kustomize starts. They have no process group of
-/// their own, because Ctrl-C must reach them through the terminal's group.
+/// Kills a process and its descendants, such as the Helm and git that kustomize starts. The descendants are found
+/// through `/proc`. They cannot be killed as a process group, because they stay in Gauntlet's group so that Ctrl-C
+/// reaches them.
 fn kill_with_descendants(id: u32) {
     let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
     let children: String = threads.flat_map(|thread| std::fs::read_to_string(thread.path().join("children"))).collect();

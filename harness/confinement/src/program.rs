@@ -23,11 +23,11 @@ const ENVIRONMENT: [(&str, &str); 3] = [
 ];
 
 /// A program and the resources that it may use. By default it can use only its own [`directory`](Self::directory): it
-/// gets no network, no file of the repository and no environment variable of the caller.
+/// gets no network, no file of the repository and none of the user's environment variables.
 ///
-/// Untrusted input can control what the program writes into that directory. Therefore its [`home`](Self::home), where
-/// programs look for settings that name commands, is read-only, and its output files must be opened with
-/// [`read`](Self::read).
+/// Untrusted input can control what the program writes into that directory, which has two consequences. First, the
+/// program has a separate, read-only [`home`](Self::home), because settings files there, such as `.gitconfig`, can name
+/// commands to run. Second, the program's output files may be symlinks, and must be opened with [`read`](Self::read).
 pub struct Confined {
     name: String,
     program: PathBuf,
@@ -97,7 +97,7 @@ impl Confined {
         self.reading(trees)
     }
 
-    /// Lets the program use the network, with the caller's proxies, if downloads [are allowed](downloads::are_allowed).
+    /// Lets the program use the network, with the user's proxies, if downloads [are allowed](downloads::are_allowed).
     pub fn with_downloads(mut self) -> Self {
         if !downloads::are_allowed() {
             return self;
@@ -120,8 +120,8 @@ impl Confined {
         self
     }
 
-    /// Lets the program read additional paths. The arguments of this method and of the next two must never come from a
-    /// repository.
+    /// Lets the program read additional paths. Never pass a path that was read from a repository to this method, to
+    /// [`writing`](Self::writing) or to [`executing`](Self::executing).
     pub fn reading(mut self, paths: impl IntoIterator<Item = PathBuf>) -> Self {
         self.sandbox.readable.extend(paths);
         self

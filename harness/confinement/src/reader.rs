@@ -82,7 +82,8 @@ pub fn text_of(path: &Path) -> Result<String, Error> {
     text(&path.display().to_string(), &bytes_of(path)?[..])
 }
 
-/// Reads manifests as `kubectl` does: UTF-8, or UTF-16 after a byte order mark. `name` is what messages call them.
+/// Reads manifests as text, with the encodings that `kubectl` accepts: UTF-8, or UTF-16 with a byte order mark. `name`
+/// identifies the source in error messages.
 ///
 /// # Errors
 /// They cannot be read, are too large, or have another encoding.
@@ -110,8 +111,8 @@ fn decoded(bytes: Vec<u8>) -> Option<String> {
     String::from_utf16(&units?).ok()
 }
 
-/// Finds the path to which the kernel denied access in a renderer's error message. This only improves the message, and
-/// is not a security check.
+/// Searches a renderer's error message for a path that the sandbox has denied access to. This only improves the
+/// message, and is not a security check.
 pub fn denied_in(message: &str) -> Option<&Path> {
     // Kustomize reports an unreadable base as a directory without a kustomization.
     let is_denial = ["permission denied", "unable to find one of"].iter().any(|part| message.contains(part));

@@ -1,8 +1,8 @@
-//! Finds the repository that a path of the command line belongs to.
+//! Finds the repository that contains a path given on the command line.
 
 use std::path::{Path, PathBuf};
 
-/// The name of git's directory. A checkout in CI keeps its token there.
+/// The name of git's directory. It must stay unreadable, because in CI it contains the access token of the checkout.
 pub(crate) const GIT: &str = ".git";
 
 /// The root of the repository that contains a path, with symlinks resolved. `None` if the path does not exist.
@@ -11,9 +11,9 @@ pub(crate) const GIT: &str = ".git";
 /// contains the path, and otherwise the path's own directory. The home directory or the temporary directory is the root
 /// only if `named` is that directory itself.
 ///
-/// A symlink inside a repository is untrusted even if the caller names it, since a pull request can replace `deploy`
-/// with a symlink to anywhere. So the result is the repository that contains the symlink, not the repository of its
-/// target.
+/// A symlink inside a repository is untrusted even if the user names it, since a pull request can replace a directory
+/// such as `deploy` with a symlink to anywhere. So the result is the repository that contains the symlink, not the
+/// repository of its target.
 pub fn repository_of(named: &Path) -> Option<PathBuf> {
     if let Some(repository) = repository_of_symlink(named) {
         return Some(repository);
