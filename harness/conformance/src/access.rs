@@ -91,7 +91,8 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
     selects_workload && target.and_then(|target| workload.port(target)) == Some(route.port.value)
 }
 
-/// Compares how Prometheus discovers a target; `None` if discovery needs nothing in the manifests.
+/// Compares the manifests with the way in which the contract says that Prometheus discovers a target. Returns `None` if
+/// that way of discovery needs nothing in the manifests.
 fn compare_target(context: &Context<'_>, promised: &Target) -> Option<Comparison> {
     match promised.found_by {
         Discovery::Monitor => Some(compare_monitor(context, promised)),

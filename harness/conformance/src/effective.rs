@@ -1,7 +1,8 @@
 //! Computes the *effective* form of an object. That form includes the settings that its containers inherit or import,
 //! such as variables from ConfigMaps, and has port names resolved.
 //!
-//! The API server's own defaults are not known here. [`add_defaults`] takes them from its answer.
+//! This module does not know the API server's own defaults. [`add_defaults`] copies them from the object as an API
+//! server has stored it.
 
 use super::Context;
 use gauntlet_core::manifests::pod_template::spec_path;
@@ -11,7 +12,7 @@ use gauntlet_lint::default_of;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// Fields that an API server picks anew each time.
+/// Fields that an API server allocates anew for each object. They are not defaults, so they are not copied.
 const ALLOCATED_FIELDS: [&str; 4] = ["clusterIP", "clusterIPs", "healthCheckNodePort", "nodePort"];
 
 /// Security settings that containers inherit from their pod.
@@ -65,7 +66,7 @@ pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
             let hard = json!({"requests.cpu": spec["hard"]["cpu"], "requests.memory": spec["hard"]["memory"]});
             add_defaults(&mut object, &json!({"spec": {"hard": hard}}));
         }
-        // The default of the controller, which the API server does not store.
+        // The HPA controller applies this default itself, so it is missing from the object that the API server stores.
         "HorizontalPodAutoscaler" if spec["behavior"].is_object() => {
             add_defaults(&mut object["spec"]["behavior"], &json!({"scaleDown": {"stabilizationWindowSeconds": 300}}));
         }
@@ -74,7 +75,7 @@ pub fn object(context: &Context<'_>, manifest: &Manifest) -> Value {
     object
 }
 
-/// The port of a Service that a backend means, by name or number.
+/// Returns the Service port that the backend of an Ingress or IngressRoute refers to, by name or by number.
 fn service_port<'a>(context: &Context<'a>, namespace: &str, backend: &Value) -> Option<&'a Value> {
     let service = context.object("Service", namespace, backend["name"].as_str()?)?;
     let port = &backend["port"];
@@ -139,7 +140,8 @@ fn add_resources(context: &Context<'_>, namespace: &str, container: &mut Value) 
     }
 }
 
-/// Lists under `env` what comes from ConfigMaps and from the contract's Secrets.
+/// Adds to the container's `env` the variables that it imports with `envFrom` from ConfigMaps and from the contract's
+/// Secrets. Also fills in the values of variables that refer to a ConfigMap.
 fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) {
     let values = context.manifests.environment(namespace, container);
     let mut imported: BTreeMap<String, Value> =
@@ -163,8 +165,9 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
     append(container, "env", imported.into_values().collect());
 }
 
-/// Adds fields whose effect the object achieves by other means. For example, pod anti-affinity also counts as a
-/// topology spread constraint. Such fields can satisfy a required field, but never count as a forbidden one.
+/// Adds fields that the object does not have, but whose effect it achieves by other means. For example, pod
+/// anti-affinity also counts as a topology spread constraint. These added fields can satisfy a field that the contract
+/// requires, but are ignored when checking for fields that it forbids.
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
         let anti_affinity = &pod["affinity"]["podAntiAffinity"];

@@ -22,9 +22,9 @@ const TARGET_FIELDS: [(&str, &str); 6] = [
     ("ServiceMonitor", "selector"),
 ];
 
-/// The objects that an entry refers to. If no object has the entry's name, an object with another name matches if it
-/// has the target that the contract states, such as the same selector. An object that another entry names never matches
-/// in this way.
+/// Returns the objects that an entry under the contract's `objects` refers to. Objects are matched by name. If no
+/// object has the entry's name, an object with another name matches if it has the target that the entry states: for
+/// example, a PDB with the same selector. An object whose name appears in another entry never matches in this way.
 pub fn objects<'a>(
     deployment: OverlayContract<'_>,
     manifests: &Manifests<'a>,
@@ -66,8 +66,9 @@ pub fn objects<'a>(
     manifests.by_kind(kind).filter(serves_purpose).collect()
 }
 
-/// The Ingresses that an entry refers to. If several have the entry's name, its host chooses among them. If none has,
-/// returns the Ingresses that serve the entry's host and lead to one of its workloads.
+/// Returns the Ingresses that an entry refers to. If several have the entry's name, those that serve the entry's host
+/// are preferred. If none has that name, returns the Ingresses that serve the entry's host and lead to one of its
+/// workloads.
 pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Manifest> {
     let rules = |ingress| rules_for(ingress, entry.host.as_deref());
     let (named, mut others): (Vec<_>, Vec<_>) =
@@ -127,7 +128,8 @@ pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'
     found
 }
 
-/// A ServiceMonitor searches its own namespace, unless `namespaceSelector` names others.
+/// Whether a ServiceMonitor selects the Service. A ServiceMonitor searches only its own namespace, unless
+/// `namespaceSelector` names others.
 fn is_monitored(service: &Manifest, monitor: &Manifest) -> bool {
     let spec = &monitor.object["spec"];
     let mut namespaces: Vec<&str> = list(&spec["namespaceSelector"], "matchNames").filter_map(Value::as_str).collect();
@@ -152,8 +154,8 @@ pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&
     candidates.min_by_key(|rule| (!has_promised_name(rule), rule["labels"]["severity"] != promised.severity.as_str()))
 }
 
-/// A copy of the contract's monitoring section, in which ServiceMonitors and alerts have their names from the
-/// manifests.
+/// Returns a copy of the contract's monitoring section, in which each ServiceMonitor and alert is renamed to the name
+/// that it has in the manifests.
 pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitoring {
     let mut found = promised.clone();
     for target in found.targets.iter_mut().filter(|target| target.found_by == Discovery::Monitor) {

@@ -5,8 +5,9 @@
 //! - [`quotas`]: whether quotas have room for the maximum of the autoscalers
 //! - [`nodes`]: whether everything fits on the documented nodes
 //! - [`access`]: ingresses and monitoring
-//! - [`objects`]: fields of single objects, in their [`effective`] form and by [`matching`] their meaning
-//! - [`identity`]: which objects an entry is about
+//! - [`objects`]: the fields of individual objects
+//! - [`effective`]: the settings that an object inherits or imports; [`matching`]: whether two values mean the same
+//! - [`identity`]: which objects a contract entry refers to
 //! - [`secrets`]: whether pods use the Secrets that the contract lists
 //! - [`plain_text`]: whether secret values appear outside of Secrets
 //! - [`rights`]: what service accounts may do
@@ -34,8 +35,9 @@ use gauntlet_core::property::{ABSENT, Compared, EXISTS, PropertyDifference, or_a
 use serde_json::Value;
 use std::fmt::Display;
 
-/// One result for each contract entry that names a promise, recorded under `scenario`. `answers` may be empty unless
-/// the comparison [`depends_on_defaults`].
+/// Compares the objects with the contract. Returns one result for each contract entry that names a promise, recorded
+/// under `scenario`. `answers` are an API server's responses to `objects`, which supply default values. They may be
+/// empty if [`depends_on_defaults`] is false.
 pub fn check(
     scenario: &str,
     deployment: OverlayContract<'_>,
@@ -55,14 +57,16 @@ pub fn check(
     results
 }
 
-/// Whether an entry differs only in fields that the manifests omit, and that an API server may fill in.
+/// Whether the comparison needs an API server's defaults. It does if an object differs from its contract entry only in
+/// fields that the manifests omit, and that an API server may fill in.
 pub fn depends_on_defaults(deployment: OverlayContract<'_>, objects: &[Value]) -> bool {
     let all = Manifest::rendered(objects);
     objects::depend_on_defaults(&Context { scenario: "", deployment, manifests: &Manifests::new(&all) })
 }
 
-/// Mismatches that would break scenarios, by object name: Services of the contract's endpoints that the manifests lack,
-/// and workloads that are missing, of another kind, or have fewer replicas.
+/// Returns the differences between the manifests and the contract that would break scenarios, each with the name of its
+/// object. These are missing Services that the contract's endpoints name, and workloads that are missing, are of
+/// another kind or have too few replicas.
 pub fn mismatches(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
@@ -75,14 +79,14 @@ pub fn mismatches(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<(St
     differences
 }
 
-/// Workloads that have fewer replicas than promised, as failed results of that scenario.
+/// Returns a failed result, recorded under `scenario`, for each workload that has fewer replicas than promised.
 pub fn too_few_replicas(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })
 }
 
-/// Checks that admission gave a container the defaults from an `item` of a LimitRange. `resources` belongs to an
-/// admitted container that had declared no resources itself.
+/// Checks that the API server has given a container the defaults from an `item` of a LimitRange. `resources` are the
+/// resources, as the server returned them, of a container that had declared none itself.
 pub fn admitted_resources(check: &Check, item: &Value, resources: &Value) -> CheckResult {
     let mut comparison = Comparison::default();
     for (defaults, field) in [("defaultRequest", "requests"), ("default", "limits")] {
@@ -111,7 +115,7 @@ impl<'a> Context<'a> {
         Some(Check::new(self.scenario, name, promise.as_str()).about(subject).when(Situation::NoFault))
     }
 
-    /// Converts an object's comparison to the result of [`Self::check`].
+    /// Creates a check as [`Self::check`] does, and returns its result for the given comparison.
     fn result(
         &self,
         name: CheckKind,

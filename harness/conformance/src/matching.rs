@@ -1,4 +1,5 @@
-//! Compares a manifest's values with a partial object from the contract, by meaning rather than by spelling.
+//! Compares a manifest's values with a partial object from the contract. Values match if they mean the same, such as
+//! `1Gi` and `1024Mi`.
 
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::selector::service_selects;
@@ -26,14 +27,15 @@ const ZERO_IF_OMITTED: [&str; 10] = [
 pub struct Matching<'a> {
     pub manifests: &'a Manifests<'a>,
     pub manifest: &'a Manifest,
-    /// Lists must have no other elements than the expected ones.
+    /// If true, a list must have no other elements than the expected ones.
     pub complete: bool,
-    /// The expected elements of lists must appear in the same order.
+    /// If true, the expected elements of a list must appear in the same order.
     pub ordered: bool,
     pub assumed: Assumed,
 }
 
-/// Which unknown values are assumed to be as expected. Each variant includes the ones before it.
+/// The values that the manifests do not show, and that are assumed to match the contract. Each variant also includes
+/// the assumptions of the variants before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Assumed {
     Nothing,
@@ -79,7 +81,8 @@ impl<'a> Matching<'a> {
         })
     }
 
-    /// The lists of a rule whose elements combine freely, such as `apiGroups`, `resources` and `verbs` in a Role.
+    /// If `path` is a list of rules, returns the keys of those lists in a rule that apply in every combination. For
+    /// example, a Role's rule allows each of its `verbs` on each of its `resources` in each of its `apiGroups`.
     fn combined(self, path: &str) -> &'static [&'static str] {
         match (self.manifest.kind(), path) {
             ("NetworkPolicy", "spec.ingress" | "spec.egress") => &["from", "to", "ports"],
@@ -134,14 +137,15 @@ impl<'a> Matching<'a> {
         }
     }
 
-    /// Whether a name and a number are the same port in all pods that a field of the `spec` selects.
+    /// Whether two ports, each given by name or by number, are the same port in all selected pods. `selector` is the
+    /// key of the pod selector in the object's `spec`.
     fn is_same_port(self, selector: &str, one: &Value, other: &Value) -> bool {
         let selected = self.selected(&self.manifest.object["spec"][selector]);
         !selected.is_empty() && selected.iter().all(|workload| equal_by(one, other, |port| workload.port(port)))
     }
 
-    /// Whether a number and a percentage mean the same number of pods at every size of a Deployment. 0 always equals
-    /// 0%.
+    /// Whether two amounts, such as `1` and `25%`, mean the same number of pods at every replica count that the
+    /// Deployment can have. For other kinds of objects, only `0` and `0%` count as the same.
     fn is_same_pod_count(self, key: &str, one: &str, other: &str) -> bool {
         let is_same_at = |replicas: u64| {
             equal_by(one, other, |amount| {
@@ -156,8 +160,8 @@ impl<'a> Matching<'a> {
         }
     }
 
-    /// Whether two selectors mean the same. They do if they require the same labels. Selectors for pods in the object's
-    /// own namespace also do if they select the same workloads.
+    /// Whether two selectors are equivalent. They are if they require the same labels. Two selectors for pods in the
+    /// object's own namespace are also equivalent if they select the same workloads.
     pub fn selects_the_same(self, path: &str, expected: &Value, found: &Value) -> bool {
         // Without its first letter, the suffix matches both `selector` and keys such as `podSelector`.
         if !path.ends_with("elector") || !found.is_object() {
@@ -226,8 +230,9 @@ fn required_labels(selector: &Value) -> Option<serde_json::Map<String, Value>> {
     (!labels.is_empty()).then_some(labels)
 }
 
-/// Splits rules into equivalent ones that have a single element in each of the lists named by `keys`. `None` if that
-/// gives too many rules to compare.
+/// Splits rules into equivalent ones that have a single element in each of the lists named by `keys`. For example, a
+/// rule with `verbs: [get, list]` becomes one rule for `get` and one for `list`. Returns `None` if that gives too many
+/// rules to compare.
 fn single_rules(rules: &[Value], keys: &[&str]) -> Option<Vec<Value>> {
     const MAX_RULES: usize = 500;
     let mut rules = rules.to_vec();

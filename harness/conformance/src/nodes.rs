@@ -1,5 +1,5 @@
-//! Checks that everything fits on the documented nodes: pods by their resource requests, and PVCs by a node's disk
-//! size. The overhead of Kubernetes and other systems is not counted.
+//! Checks that the deployment fits on the nodes that the contract describes. Pods must fit by their resource requests,
+//! and each PVC must fit on a node's disk. The overhead of Kubernetes and other systems is not counted.
 
 use super::{Comparison, Context};
 use gauntlet_core::check::{CheckResult, Subject};
@@ -29,7 +29,7 @@ fn amount(text: &str) -> f64 {
     quantity::parse(text).unwrap_or(0.0)
 }
 
-/// CPUs and bytes.
+/// A number of CPUs, and memory in bytes.
 #[derive(Debug, Clone, Copy)]
 struct Capacity {
     cpu: f64,
@@ -40,7 +40,7 @@ impl Capacity {
     /// The capacity left after subtracting `other`; `None` if it does not fit.
     fn without(self, other: Self) -> Option<Self> {
         let left = Self { cpu: self.cpu - other.cpu, memory: self.memory - other.memory };
-        // Sums of fractions are not exact.
+        // Allow for floating-point rounding errors.
         (left.cpu > -1e-9 && left.memory > -1e-9).then_some(left)
     }
 }
@@ -48,7 +48,7 @@ impl Capacity {
 fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
     let node_capacity = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
     let count = context.deployment.overlay.nodes.map_or(promised.count.value, |nodes| u32::from(nodes.get()));
-    // No more than the largest cluster that Kubernetes supports is simulated.
+    // Limit the computation to the largest cluster that Kubernetes supports.
     let nodes = count.min(5_000);
     let max_pods = 150_000;
     let mut pods = Vec::new();

@@ -26,7 +26,8 @@ findings! {
         => format!("no API server was available to supply the defaults of {}: {error}", fields.join(", "));
 }
 
-/// One result for each entry under the contract's `objects`. `answers` has the API server's response to each of `all`.
+/// Returns one result for each entry under the contract's `objects`. `answers` has the API server's response to each
+/// manifest in `all`.
 pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<CheckResult> {
     let stored = all.iter().zip(answers.iter().flatten());
     let stored: Vec<_> = stored.filter_map(|(manifest, answer)| Some((manifest, answer.as_ref().ok()?))).collect();
@@ -117,15 +118,16 @@ fn compare_objects(
     comparison
 }
 
-/// Whether an object has forbidden fields, either as written or in its effective form. A `null` in `forbidden` stands
-/// for an absent field. If `forbidden` contains one, only the effective form is checked.
+/// Whether an object has forbidden fields, either as written or in its effective form. A `null` in `forbidden` matches
+/// a field that is absent. In that case only the effective form is checked, because a field that is absent as written
+/// may still be inherited.
 fn has_forbidden_fields(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
     matching.matches("", forbidden, &effective::object(context, matching.manifest))
         || (!nested(forbidden).any(Value::is_null) && matching.matches("", forbidden, &matching.manifest.object))
 }
 
-/// A volume's name only links its source to its mounts. So this renames each expected volume, and its mounts, after the
-/// manifest's volume that has the same source.
+/// Returns `expected` with each volume, and its mounts, renamed to the name of the manifest's volume that has the same
+/// source. A volume's name only links its source to its mounts, so a different name must not count as a difference.
 fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
     let mut expected = expected.clone();
     let found = &matching.manifest.object;
@@ -183,8 +185,8 @@ struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    /// Compares field by field, so that each difference names its field. `found` holds two forms of the value, as
-    /// stated and as it takes effect, and either may match.
+    /// Compares field by field, so that each difference names its field. `found` holds the value as written and the
+    /// effective value. It is enough if one of them matches.
     fn compare(&mut self, path: &str, expected: &Value, found: [&Value; 2], matching: Matching<'_>) {
         let is_one_field = matching.is_selector_of_pdb(path) || matching.selects_the_same(path, expected, found[0]);
         if let Some(fields) = expected.as_object().filter(|_| !is_one_field) {

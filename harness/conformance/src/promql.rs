@@ -1,4 +1,5 @@
-//! Whether two PromQL expressions differ only in white space, in their quotes, or in how a threshold is written.
+//! Compares PromQL expressions. Two expressions are the same if they differ only in white space, in their quotes, or in
+//! how the final threshold is written, such as `2 * 1024^2` and `2097152`.
 
 pub fn is_same(one: &str, other: &str) -> bool {
     normalize(one) == normalize(other)

@@ -1,5 +1,5 @@
-//! Checks that the ResourceQuotas which the contract lists under `objects` allow its autoscalers to reach their maximum
-//! number of replicas.
+//! Checks that each ResourceQuota under the contract's `objects` has room for the contract's autoscalers to reach their
+//! maximum number of replicas.
 
 use super::{Comparison, Context, identity};
 use gauntlet_core::check::{CheckResult, Subject};
@@ -27,7 +27,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
                 .into_iter()
                 .any(|manifest| std::ptr::eq(manifest, quota))
         });
-        // Expected failures refer to a quota by its name in the contract.
+        // Name the result after the quota's name in the contract, not in the manifests, because the contract's expected
+        // failures refer to that name.
         match quota_entries.map(|entry| entry.name.as_deref()).max() {
             Some(name) => at_maximum(context, quota, name.unwrap_or(quota.name())),
             None => vec![],

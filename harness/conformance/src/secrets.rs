@@ -19,7 +19,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let listing = Listed { keys, is_required: !secret.optional };
         listed.insert((secret.namespace.as_str(), secret.name.as_str()), listing);
     }
-    // A certificate with aliases was added by Gauntlet for a generated Secret, so the contract does not list it.
+    // Skip certificates with aliases. Gauntlet has added them itself for generated Secrets, so they are not part of
+    // what the contract promises.
     for certificate in deployment.certificates().filter(|certificate| certificate.aliases.is_empty()) {
         let keys = certificate.keys.iter().map(|key| key.name()).collect();
         let listing = Listed { keys, is_required: true };
