@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 check_kinds! {
     MESSAGES_DELIVERED = "messages-delivered",
-        "while no fault is active, each message reaches the other servers of {subject}",
+        "while no fault is active, each message published through {subject} reaches its subscriber",
         "{subject} lost messages while no fault was active: {finding}";
 }
 
