@@ -147,7 +147,7 @@ fn a_client_publishes_through_a_proxy_of_jetstream() {
 fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
     live_test::require_root();
     let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus:4222"));
-    assert_ends(&manifests, "--only nats.peer-loss --verbose", 0, &["via-front"]);
+    assert_ends(&manifests, "--only nats.peer-loss", 0, &["front host package writes"]);
 }
 
 fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
