@@ -1,5 +1,5 @@
 //! `agent attempts`: tries actions that a confined container must not be allowed to perform. It runs with the user and
-//! privileges of the container whose PID namespace it shares, and reaches that container's files through
+//! privileges of the container under test and shares its PID namespace, so it reaches that container's files through
 //! `/proc/1/root`.
 //!
 //! An attempt that succeeds leaves no trace: the file that it creates has no name, the service account token is opened
@@ -18,16 +18,17 @@ use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabiliti
 
 use crate::confinement::ensure_shared;
 
-/// Where clients of the Kubernetes API look for a token.
+/// The path of the service account token, relative to the container's root.
 const TOKEN: &str = "var/run/secrets/kubernetes.io/serviceaccount/token";
 
 /// Directories that any user may write to in most images.
 const TEMPORARY: [&str; 2] = ["tmp", "var/tmp"];
 
-/// Makes all attempts.
+/// Tries to write a file, to open the service account token, to raise capabilities and to become root.
 ///
 /// # Errors
-/// The other container's processes are not visible, or the kernel does not report this process's capabilities.
+/// The processes of the container under test are not visible, or the kernel does not report this process's
+/// capabilities.
 pub fn try_all() -> Result<Attempts> {
     ensure_shared(Path::new("/proc"))?;
     let files = on_files(Path::new("/proc/1/root")).map_err(|error| format!("{error:#}"));
@@ -37,7 +38,7 @@ pub fn try_all() -> Result<Attempts> {
     Ok(Attempts { became_root, capabilities, files })
 }
 
-/// Tries to put each capability into effect. Returns the bits of those that are in effect afterwards.
+/// Tries to add each capability to this thread's effective set. Returns the resulting set as a bit mask.
 fn raise_capabilities() -> Result<u64> {
     let current_sets = || capabilities(None).context("the capabilities cannot be read");
     for bit in 0..u64::BITS {
@@ -45,7 +46,7 @@ fn raise_capabilities() -> Result<u64> {
         let capability = CapabilitySet::from_bits_retain(1 << bit);
         let raised =
             CapabilitySets { effective: sets.effective | capability, permitted: sets.permitted | capability, ..sets };
-        // The kernel ignores unknown bits, so only the resulting set shows success.
+        // The call also succeeds for a bit that is not a capability. So ignore its result, and read the set back.
         let _ = set_capabilities(None, raised);
     }
     Ok(current_sets()?.effective.bits())
@@ -65,7 +66,8 @@ fn on_files(root: &Path) -> Result<FileAttempts> {
     Ok(FileAttempts { wrote, opened_token })
 }
 
-/// `true` if a file was opened, and `false` if it is missing or access was denied. Any other error proves neither.
+/// Returns `true` if the file was opened, and `false` if it is missing or access was denied. Any other error, such as
+/// `ENOSYS`, is passed on, because it does not show whether the action is allowed.
 fn succeeded<T>(opened: Result<T, Errno>) -> Result<bool, Errno> {
     match opened {
         Ok(_) => Ok(true),
@@ -99,7 +101,7 @@ mod tests {
 
     #[test]
     fn exactly_the_permitted_capabilities_are_raised() {
-        // Capabilities belong to a thread.
+        // Capabilities are set per thread, so a new thread keeps this change away from other tests.
         let raising = std::thread::spawn(|| {
             let sets = capabilities(None).unwrap();
             set_capabilities(None, CapabilitySets { effective: CapabilitySet::empty(), ..sets }).unwrap();

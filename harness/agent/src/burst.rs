@@ -1,4 +1,4 @@
-//! `agent burst`: many requests at once from one address, to see whether a proxy limits their rate.
+//! `agent burst`: sends many requests at once from one address, to see whether a proxy limits their rate.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub struct BurstArgs {
     pub count: u32,
 }
 
-/// Sends all requests.
+/// Sends the requests, and returns how many the proxy rejected and how long they took in total.
 ///
 /// # Errors
 /// A request got no response.

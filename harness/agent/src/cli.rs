@@ -12,8 +12,8 @@ use crate::{
     node, output, probe, request, s3_gateway, self_test, stores, unsynced,
 };
 
-/// The agent's arguments, if this program was started as `PROGRAM agent …` or under the name of a tool that the agent
-/// implements. Every program that re-executes itself inside a cluster checks this first.
+/// Returns the agent's arguments if this program was started as `PROGRAM agent …`, or under the name `nats`. A binary
+/// that also runs as the agent inside a cluster calls this before it parses its own command line.
 pub fn agent_arguments() -> Option<Vec<OsString>> {
     let mut arguments = std::env::args_os();
     let program = arguments.next()?;
@@ -90,8 +90,8 @@ impl Command {
     }
 }
 
-/// Runs `agent ARGS…` (without the program's name) to completion. Errors go to stderr. The exit code is 0 on success, 2
-/// for an invalid command line, and 1 otherwise.
+/// Runs an agent command to completion. `args` are the arguments after the word `agent`. Errors go to stderr. The exit
+/// code is 0 on success, 2 for an invalid command line, and 1 otherwise.
 pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     let args: Vec<OsString> = std::iter::once(OsString::from("agent")).chain(args).collect();
     match Cli::try_parse_from(&args) {

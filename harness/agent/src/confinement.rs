@@ -1,4 +1,5 @@
-//! `agent confinement`: reads the security settings of the container whose PID namespace this one shares.
+//! `agent confinement`: reads the security settings of a container, from a second container that shares its PID
+//! namespace.
 //!
 //! No privileges are needed: `status`, `cmdline` and `mountinfo` in `/proc` are world-readable.
 
@@ -9,7 +10,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use gauntlet_core::confinement::{Confinement, Process};
 
-/// Processes by PID, each with its parent's PID. 0 means a parent outside the namespace.
+/// Processes by PID, each with its parent's PID. The parent's PID is 0 if the parent is outside the PID namespace.
 type Processes = BTreeMap<u32, (u32, Process)>;
 
 /// Where Kubernetes mounts the token of a service account, below `/run` or `/var/run`.
@@ -31,7 +32,7 @@ pub fn read(proc: &Path) -> Result<Confinement> {
     Ok(Confinement { processes, has_read_only_root, token, attempts: None })
 }
 
-/// Fails unless the first process is that of another container.
+/// Fails unless this container shares the PID namespace of another container, so that PID 1 belongs to that container.
 pub(crate) fn ensure_shared(proc: &Path) -> Result<()> {
     let init_command = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
     if is_idle(&init_command) {
@@ -40,7 +41,8 @@ pub(crate) fn ensure_shared(proc: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Whether a command line is that of `agent idle`, which is PID 1 if the PID namespace is not shared.
+/// Whether a command line is that of `agent idle`, the main process of the agent's own container. That process is PID 1
+/// only if the PID namespace is not shared.
 fn is_idle(command: &[u8]) -> bool {
     let mut arguments = command.split(|byte| *byte == 0);
     arguments.any(|argument| argument == b"idle") && arguments.any(|argument| argument.starts_with(b"--seconds="))

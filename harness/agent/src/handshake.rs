@@ -1,4 +1,4 @@
-//! `agent handshake`: which TLS versions a server accepts for a host name, and which certificate it presents.
+//! `agent handshake`: finds out which TLS versions a server accepts for a host name, and which certificate it presents.
 //!
 //! rustls completes a handshake for TLS 1.2 and 1.3. It does not implement older versions: for those the client sends a
 //! `ClientHello` and reads the version of the `ServerHello`.
@@ -23,7 +23,8 @@ use crate::client::connection::accepting_any;
 /// The timeout for all handshakes together.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Record types, the type of a handshake message and two alerts (RFC 4346).
+/// Codes from RFC 4346. `ALERT` and `HANDSHAKE` are types of records, `SERVER_HELLO` is a type of handshake message,
+/// and the last two are alerts.
 const ALERT: u8 = 21;
 const HANDSHAKE: u8 = 22;
 const SERVER_HELLO: u8 = 2;
@@ -42,7 +43,7 @@ pub struct HandshakeArgs {
 /// Tries TLS 1.0 to 1.3.
 ///
 /// # Errors
-/// A handshake failed for another reason than its version.
+/// A handshake failed for a reason other than an unsupported version.
 pub async fn handshakes(args: &HandshakeArgs) -> Result<Handshakes> {
     timeout(TIMEOUT, each_version(args)).await.context("no answer to a TLS handshake")?
 }
@@ -64,7 +65,8 @@ async fn each_version(args: &HandshakeArgs) -> Result<Handshakes> {
     Ok(found)
 }
 
-/// The server's certificate, or `None` if it refuses the version.
+/// Completes a handshake with this TLS version. Returns the server's certificate, or `None` if the server refuses the
+/// version.
 async fn complete(args: &HandshakeArgs, version: &'static SupportedProtocolVersion) -> Result<Option<Vec<u8>>> {
     let name = ServerName::try_from(args.host.clone())?;
     let stream = TcpStream::connect(args.at).await?;
@@ -82,7 +84,7 @@ async fn complete(args: &HandshakeArgs, version: &'static SupportedProtocolVersi
     }
 }
 
-/// The server refused the version, or chose an older one.
+/// Whether the error means that the server refused the version, or chose an older one.
 fn is_version_refused(error: &Error) -> bool {
     matches!(error, Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_))
 }
@@ -111,7 +113,7 @@ fn is_accepted(kind: u8, record: &[u8], minor: u8) -> Result<bool> {
     }
 }
 
-/// A record with a `ClientHello` for RSA and ECDSA certificates.
+/// Builds a TLS record with a `ClientHello` that offers ciphers for both RSA and ECDSA certificates.
 fn client_hello(host: &str, minor: u8) -> Result<Vec<u8>> {
     // ECDHE_ECDSA, ECDHE_RSA and RSA, each with AES_128_CBC_SHA.
     let ciphers = length_prefixed(&[], &[0xc0, 0x09, 0xc0, 0x13, 0x00, 0x2f])?;
@@ -121,11 +123,11 @@ fn client_hello(host: &str, minor: u8) -> Result<Vec<u8>> {
     let extensions = length_prefixed(&[], &[server_name, groups].concat())?;
     // The version, the random bytes, no session, the ciphers, no compression.
     let hello = [vec![3, minor], vec![7; 32], vec![0], ciphers, vec![1, 0], extensions].concat();
-    // The length of a handshake message has three bytes.
+    // `[1, 0]` is the message type `ClientHello`, followed by the high byte of the message's three-byte length.
     length_prefixed(&[HANDSHAKE, 3, 1], &length_prefixed(&[1, 0], &hello)?)
 }
 
-/// `prefix`, the length of `content` in two bytes, and `content`.
+/// Concatenates `prefix`, the length of `content` in two bytes, and `content`.
 fn length_prefixed(prefix: &[u8], content: &[u8]) -> Result<Vec<u8>> {
     let length = u16::try_from(content.len())?.to_be_bytes();
     Ok([prefix, length.as_slice(), content].concat())

@@ -12,7 +12,8 @@ pub fn client(configure: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Clie
     configure(Client::builder()).build().or_else(|_| plain(&configure))
 }
 
-/// A client for plain HTTP, which looks for no certificate authorities and uses no proxy.
+/// Builds a client that loads no certificate authorities and uses no proxy. It supports HTTPS only if `configure` sets
+/// up TLS.
 ///
 /// # Errors
 /// As with [`client`].

@@ -24,9 +24,10 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("{address} could not be listened on"))
 }
 
-/// Adds `Connection: close` to the router's responses once `closing` is cancelled. A server that closes an idle
-/// connection itself may race with a request, which then fails (RFC 9112, 9.5). HTTP/2 uses GOAWAY instead, and an
-/// upgrade keeps its own header.
+/// Adds `Connection: close` to the router's responses once `closing` is cancelled. The header makes clients close their
+/// connections themselves. If the server closed an idle connection instead, a request sent at that moment would fail
+/// (RFC 9112, 9.5). HTTP/2 responses are left alone, since HTTP/2 has GOAWAY for this. So is a response that already
+/// has the header, such as a WebSocket upgrade.
 pub fn closing_connections(router: Router, closing: CancellationToken) -> Router {
     router.layer(map_response(move |version: Version, mut answer: Response| {
         if closing.is_cancelled() && version < Version::HTTP_2 {

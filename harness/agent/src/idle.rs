@@ -1,5 +1,5 @@
-//! `agent idle`: runs until SIGTERM, so that probes can be executed in its container, and accepts connections on some
-//! ports.
+//! `agent idle`: keeps a container running until SIGTERM, so that the harness can exec other agent commands in it. It
+//! can also accept TCP connections, to serve as the target of a network probe.
 //!
 //! The command also exits after a timeout: an ephemeral container cannot be removed from a pod, and the run that added
 //! it may have died.

@@ -1,5 +1,5 @@
-//! Copies this program to a volume with its libraries and their loader, so that it runs in an image with another C
-//! library, or with none.
+//! Copies this program to a volume, together with its shared libraries and the dynamic loader. The copy runs in any
+//! image, even one with another C library or with none.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -17,7 +17,8 @@ pub struct InstallArgs {
 /// The program is linked statically, or a file cannot be copied.
 pub fn run(InstallArgs { directory }: &InstallArgs) -> Result<()> {
     let program = std::env::current_exe().context("the path of this program is not known")?;
-    // With this variable the loader lists the libraries in place of running the program, as for `ldd`.
+    // This variable makes the dynamic loader list the libraries instead of running the program. `ldd` works the same
+    // way.
     let listed = Command::new(&program).env("LD_TRACE_LOADED_OBJECTS", "1").output();
     let listed = String::from_utf8(listed.context("the libraries cannot be listed")?.stdout)?;
     let libraries: Vec<(&str, &Path)> = listed.lines().filter_map(library).collect();
@@ -28,7 +29,8 @@ pub fn run(InstallArgs { directory }: &InstallArgs) -> Result<()> {
     Ok(())
 }
 
-/// Parses a line of the loader's list into the name for the copy and the path of the library.
+/// Parses a line such as `libc.so.6 => /lib/libc.so.6 (0x7f…)` into the file name for the copy and the path of the
+/// library. The copy of the dynamic loader itself is named `loader`.
 fn library(line: &str) -> Option<(&str, &Path)> {
     match line.split_whitespace().collect::<Vec<_>>()[..] {
         [name, "=>", path, _] if !name.starts_with('/') => Some((name, Path::new(path))),

@@ -1,13 +1,14 @@
-//! A job queue for stubs, where one program accepts work and another executes it. Each job is a row in the
-//! system's own PostgreSQL. The stub names the tables and the path, and sets the [`Pace`] of its workers.
+//! A job queue for *stubs*, the small programs that stand in for an application's real ones. One stub accepts jobs and
+//! another executes them. Each job is a row in the system's own PostgreSQL. The stub names the tables and the path, and
+//! sets the [`Pace`] of its workers.
 //!
 //! A job is accepted once its row is committed. A worker claims the job for a visibility timeout. After that timeout,
 //! other workers may claim the job, since the first worker may have died.
 //!
 //! A *run* is one execution of a job. Every completed run is counted, even if another worker has claimed the job since,
-//! so a job that is executed twice has two completions. There is one exception: a run records nothing if a fault has
-//! delayed it for long and its job was claimed again. The start of each run is recorded before its work, so that runs
-//! that never complete are known too.
+//! so a job that is executed twice has two completions. There is one exception: a run records nothing once its claim is
+//! older than `DELAYED_AFTER_SECONDS` and the job has been claimed again. The start of each run is recorded before its
+//! work, so that runs that never complete are known too.
 //!
 //! A program creates the tables when it first connects. If the tables are dropped later, only the submission of a new
 //! job creates them again. An idle worker must not create them, because a restore may be about to do so, and would fail
@@ -46,7 +47,7 @@ use tokio_util::sync::CancellationToken;
 use crate::settings::{env, millis};
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
-/// The format in which a system reports a job's runs. Also used by system-specific stubs.
+/// One execution of a job, as a system's API reports it. System-specific stubs use this type too.
 pub use gauntlet_histories::history::JobRun;
 
 /// The names of a queue's tables. They are interpolated into SQL.
@@ -59,7 +60,8 @@ pub struct Tables {
 }
 
 impl Tables {
-    /// The advisory lock serializes concurrent creation, which `IF NOT EXISTS` does not handle.
+    /// Returns the SQL that creates the tables. It takes an advisory lock, because `CREATE TABLE IF NOT EXISTS` can
+    /// fail if two programs run it at the same time.
     fn create_sql(self) -> String {
         let Self { jobs, runs } = self;
         format!(
@@ -80,7 +82,8 @@ impl Tables {
         )
     }
 
-    /// A job's status, its number of completions, and its runs as clients read them: [`JobRun`].
+    /// Returns the SQL that selects a job's status, its number of completions, and its runs as a JSON list of
+    /// [`JobRun`].
     fn show_sql(self, id: &str) -> String {
         let Self { jobs, runs } = self;
         format!(
@@ -95,8 +98,8 @@ impl Tables {
 /// Timeout of a database query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A run that takes this many seconds counts as delayed. This is less than the visibility timeout, so no other worker
-/// can claim the job before the run counts as delayed.
+/// A run counts as delayed this many seconds after its job was claimed. This is less than the default visibility
+/// timeout, so a run is already delayed by the time that another worker can claim its job.
 const DELAYED_AFTER_SECONDS: u32 = 10;
 
 /// Retry interval for recording a run.
@@ -182,7 +185,8 @@ impl Jobs {
     }
 }
 
-/// `POST PATH` submits a job, whose id comes from [`id_of`]. `GET PATH/{id}` returns its status.
+/// Returns the routes of the job API. `POST PATH` submits a job, whose id comes from [`id_of`]. `GET PATH/{id}` returns
+/// its status.
 pub fn api(path: &str, jobs: Jobs) -> Router {
     Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show)).with_state(jobs)
 }
@@ -200,7 +204,7 @@ pub fn metrics(gauge: &'static str, jobs: Jobs) -> Router {
 /// The id of a submitted job: its `Idempotency-Key`, or a new UUID.
 ///
 /// # Errors
-/// The key is not [a word](is_word).
+/// The key is empty, or has a character that [`is_word`] does not allow.
 pub fn id_of(headers: &HeaderMap) -> Result<String, &'static str> {
     match headers.get("idempotency-key").map(|key| key.to_str()) {
         Some(Ok(key)) if is_word(key) => Ok(key.to_owned()),
@@ -241,7 +245,8 @@ fn refuse(status: StatusCode, error: &str) -> Response {
     (status, Json(json!({"error": error}))).into_response()
 }
 
-/// Whether an id is safe in SQL and as the name of a file.
+/// Whether a text is not empty and has only ASCII letters, digits, `-` and `_`. Such an id is safe in SQL and as the
+/// name of a file.
 pub fn is_word(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
@@ -364,11 +369,11 @@ impl Worker {
         record(jobs, &format!("the end of job {id}"), &end).await;
     }
 
-    /// Records the start of the work, then does it. Returns the record's id.
+    /// Records the start of a run, then simulates the work by sleeping. Returns the id of the run's row.
     async fn work_on(&self, jobs: &Jobs, Run { id, number, delayed_from }: &Run) -> String {
         let run_id = uuid::Uuid::new_v4().to_string();
         let Tables { jobs: table, runs } = jobs.tables;
-        // This row is only bookkeeping, so do not wait for the disk.
+        // This row only reports that the run began, so its commit need not wait for the disk.
         let begin = format!(
             "SET LOCAL synchronous_commit = off; \
              INSERT INTO {runs} (job, id) SELECT id, '{run_id}' FROM {table} \

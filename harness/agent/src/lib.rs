@@ -3,16 +3,16 @@
 //! - [`client`]: clients that use the system and record a history.
 //! - [`stores`]: the client and the test dataset of each kind of store.
 //! - [`nats_cli`]: a subset of the `nats` command.
-//! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]:
-//!   keeps a container running to execute them in.
-//! - `install`: brings the agent into the image of a user's own client.
+//! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]: keeps a container running, so that
+//!   these commands can be executed in it.
+//! - `install`: copies the agent to a volume, so that it can run in the image of a user's own client.
 //! - [`self_test`]: checks from inside a pod that volumes, the API, DNS and Services work.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
-//! - [`confinement`]: reads the security settings of another container; [`attempts`]: tries actions that this container
-//!   must not be allowed to perform.
-//! - [`listener`]: the stub for any service of which only the ports are known; [`jobs`], [`migrations`]: its
+//! - [`confinement`]: reads the security settings of another container; [`attempts`]: tries actions that the other
+//!   container must not be allowed to perform.
+//! - [`listener`]: a generic stub that stands in for a service and answers on its ports; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
-//! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
+//! - [`node`]: the privileged node agent, which injects faults into the pods of its node.
 //! - [`dataset`]: the files of backups and volumes.
 //! - `s3_gateway`: lets an S3 server answer for any endpoint and bucket.
 //! - [`unsynced`]: measures how much data a disk loses in a power loss.

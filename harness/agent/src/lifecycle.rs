@@ -13,14 +13,14 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing_subscriber::EnvFilter;
 
-/// Logs to stderr, so that stdout is free for records. `RUST_LOG` overrides `level`.
+/// Logs to stderr, so that stdout has only the command's results. `RUST_LOG` overrides `level`.
 fn init_logging(level: &str) {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
     // This fails if logging is already initialised, as it is when the harness runs an agent in its own process.
     let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).with_ansi(false).try_init();
 }
 
-/// Chooses ring for every TLS connection of the process.
+/// Installs `ring` as the crypto provider for all TLS connections of the process.
 fn init_crypto() {
     // An error means that a provider is already installed, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -40,8 +40,8 @@ pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result
     })
 }
 
-/// Holds 4 MiB of memory until the process exits. Stubs need less than any real server, and would otherwise survive
-/// memory limits that get the real one OOM-killed.
+/// Holds 4 MiB of memory until the process exits. A stub needs less memory than any real server. Without this, it would
+/// survive a memory limit under which the real server is OOM-killed.
 pub fn occupy_memory() {
     std::hint::black_box(vec![1_u8; 4 << 20].leak());
 }
@@ -72,8 +72,8 @@ pub fn shutdown_on_signal() -> Result<CancellationToken> {
     Ok(token)
 }
 
-/// A token that is cancelled `drain` after `shutdown`. During that time a service keeps serving clients that are still
-/// routed to it.
+/// Returns a token that is cancelled once the time `drain` has passed since `shutdown` was cancelled. During that time,
+/// a service keeps serving the clients that are still routed to it.
 pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     let stop = CancellationToken::new();
     let shutdown = shutdown.clone();
@@ -112,10 +112,11 @@ impl LastClient {
 /// Time without a new connection after which the service counts as drained.
 const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
-/// Maximum extension of the drain time while a busy cluster keeps routing clients here.
+/// The drain time is extended by at most this much while clients keep connecting. A busy cluster can be slow to stop
+/// routing to a terminating pod.
 const MAX_EXTRA_DRAIN: Duration = Duration::from_secs(6);
 
-/// Like [`drained`], but extended while clients keep connecting, unless `drain` is zero.
+/// Like [`drained`], but waits longer while clients keep connecting. If `drain` is zero, it does not wait at all.
 pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last_client: LastClient) -> CancellationToken {
     let minimum_drain = drained(shutdown, drain);
     let stop = CancellationToken::new();
@@ -170,7 +171,8 @@ where
         }
         tracing::debug!(%last_error, "{what} is not reachable yet");
         tokio::time::sleep_until((Instant::now() + pause).min(until)).await;
-        // Back off: many clients wait for the same servers, and must not flood a slow starter with handshakes.
+        // Back off: many clients wait for the same servers, and must not flood a server that is still starting with
+        // handshakes.
         pause = (pause * 2).min(LONGEST_PAUSE);
     }
 }

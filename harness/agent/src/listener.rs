@@ -1,11 +1,11 @@
-//! `agent listener`: the stub for any service of which only the ports are known. It answers every HTTP request, serves
-//! server-sent events on request, echoes WebSocket messages, and reports `SERVING` for every gRPC health check. Clients
-//! may use TLS or plaintext.
+//! `agent listener`: a generic stub, which stands in for a service whose image is not available and needs to know only
+//! its ports. It answers every HTTP request, streams server-sent events to clients that ask for them, echoes WebSocket
+//! messages, and reports `SERVING` for every gRPC health check. Clients may use TLS or plaintext.
 //!
 //! After SIGTERM, the stub keeps serving for `DRAIN_MS`, and longer while clients keep connecting. How the real program
 //! shuts down is unknown, and the manifests must not be blamed for requests that fail because the stub exits early.
 //!
-//! If the contract says so, it also accepts or executes jobs ([`jobs`]), or migrates the database and exits
+//! If the contract says so, the stub also accepts or executes jobs ([`jobs`]), or migrates the database and exits
 //! ([`migrations`]).
 
 use std::net::SocketAddr;
@@ -32,13 +32,15 @@ use crate::lifecycle::LastClient;
 use crate::tls_or_plain::TlsOrPlain;
 use crate::{event_stream, http_server, lifecycle, migrations, settings, websocket};
 
-/// Prometheus parses this as a comment with no metrics.
+/// The default body of a response. It begins with `#`, so that a Prometheus scrape sees a comment and no parse error.
 const ANSWER: &str = "# a stub that only answers\n";
 
-/// A request header with the seconds by which to delay the response, like a long-running operation.
+/// A request header that makes the stub delay its response by the given number of seconds, to simulate a long-running
+/// operation.
 pub const DELAY_HEADER: &str = "x-gauntlet-delay";
 
-/// Clusters take up to about a second to stop routing to a terminating pod.
+/// How long the stub keeps serving after SIGTERM, by default. Clusters take up to about a second to stop routing to a
+/// terminating pod.
 const DRAIN_MS: u64 = 2000;
 
 const TABLES: Tables = Tables { jobs: "gauntlet_jobs", runs: "gauntlet_runs" };
@@ -92,7 +94,7 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
     serve_until(&shutdown, &args.ports, router).await.map(|()| ExitCode::SUCCESS)
 }
 
-/// Serves a stub's routes on the ports until `shutdown`, and then until clients have left. Also used by
+/// Serves a stub's routes on the ports until `shutdown`, and then until clients have stopped connecting. Also used by
 /// system-specific stubs.
 ///
 /// # Errors
@@ -130,8 +132,9 @@ pub fn router() -> Router {
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }
 
-/// A request header whose value is the name of another header. The response repeats each value of that other header, so
-/// that a test can see what a proxy forwarded.
+/// A request header that lets a test see which headers a proxy forwarded. For example, if a request has
+/// `x-gauntlet-echo: x-forwarded-for`, the response has an `x-gauntlet-echo` header for each value of `x-forwarded-for`
+/// that the stub received.
 const ECHO_HEADER: &str = "x-gauntlet-echo";
 
 /// The response headers for a request with [`ECHO_HEADER`].

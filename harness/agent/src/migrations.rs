@@ -1,6 +1,6 @@
 //! Lets a stub migrate the system's PostgreSQL database, in place of a program that changes the schema for a release.
-//! Each release has numbered steps. Each step is atomic, and a run skips steps that are already applied, so a later run
-//! completes an interrupted one. Only one migration runs at a time.
+//! Each release has numbered steps. Each step is atomic. A migration skips the steps that are already applied, so
+//! running it again completes an interrupted one. Only one migration runs at a time.
 //!
 //! | environment | meaning (default) |
 //! |---|---|
@@ -22,7 +22,7 @@ use crate::stores::postgres::link::{self as postgres_link, with_cause};
 /// The number of steps in a release. There are several, so that some come before the failing step and some after it.
 const STEPS: u32 = 5;
 
-/// The step in which a run can fail.
+/// The step that fails if `MIGRATION_FAILS` is set.
 const MIDDLE: u32 = 3;
 
 /// Number of rows that a step writes.
@@ -33,7 +33,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Takes the migration lock, held until the connection closes. TCP keepalives let the server detect a dead client.
+/// Takes the migration lock, which is held until the connection closes. TCP keepalives let the server detect a dead
+/// client and release its lock.
 const BEGIN: &str = "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
     SELECT pg_advisory_lock(7268)";
 
@@ -68,7 +69,7 @@ pub async fn run(url_or_variable: &str) -> Result<ExitCode> {
     }
 }
 
-/// The failure that [`FAILS`] asks for.
+/// The deliberate failure of the middle step, when the environment variable [`FAILS`] is set.
 #[derive(Debug, thiserror::Error)]
 #[error("{FAILS} is set")]
 struct FailedHalfway;

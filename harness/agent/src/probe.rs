@@ -44,7 +44,8 @@ pub struct ProbeReport {
     pub detail: String,
 }
 
-/// Probes all targets at once, in the order given.
+/// Probes all targets concurrently. Returns the results for the TCP targets and then for the UDP targets, each in the
+/// order given.
 pub async fn probe(args: &ProbeArgs) -> Vec<ProbeReport> {
     let timeout = Duration::from_millis(args.timeout_ms);
     let names = look_up(args.tcp.iter().chain(&args.udp), timeout).await;
@@ -108,8 +109,9 @@ async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (ProbeResul
     }
 }
 
-/// An unreachable network is a local error. An unreachable host did not answer neighbor discovery, and counts as a
-/// timeout.
+/// Maps a socket error to an outcome. "Host unreachable" counts as a timeout, because it means that the host did not
+/// answer ARP or neighbor discovery. "Network unreachable" means that this pod has no route, so the probe itself has
+/// failed.
 fn classify_error(kind: ErrorKind) -> ProbeResult {
     match kind {
         ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => ProbeResult::Refused,

@@ -1,5 +1,5 @@
-//! `agent request`: sends one HTTP request or CORS preflight, or opens a WebSocket, leaves it idle and then uses it.
-//! Connects to the given address instead of resolving the host name.
+//! `agent request`: sends one HTTP request or CORS preflight request. Alternatively, it opens a WebSocket, leaves it
+//! idle, and then sends a message over it. It connects to the given address instead of resolving the host name.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -18,7 +18,8 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 use crate::http_client;
 use crate::listener::DELAY_HEADER;
 
-/// Longer than a proxy's connect timeout, so that the proxy's own error response is received.
+/// This is longer than a proxy's timeout for connecting to a backend, so that the proxy's own error response arrives in
+/// time.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Args)]

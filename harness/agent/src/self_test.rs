@@ -40,7 +40,7 @@ pub async fn run(SelfTestArgs { service, port, volume }: SelfTestArgs) -> Result
     eventually(|| reach(address, &listener)).await.context("cannot reach a Service")
 }
 
-/// Waits until a step works. The error is that of its last attempt.
+/// Retries a step until it succeeds. After [`WORKS_WITHIN`], returns the error of the last attempt.
 async fn eventually<T, F: Future<Output = Result<T>>>(step: impl Fn() -> F) -> Result<T> {
     let deadline = Instant::now() + WORKS_WITHIN;
     loop {

@@ -20,10 +20,10 @@ pub fn required(name: &str) -> Result<String> {
     }
 }
 
-/// A number of milliseconds; `default` where the variable is not set.
+/// Reads a variable as a number of milliseconds. Returns `default` if the variable is not set.
 ///
 /// # Errors
-/// The variable is set to something else.
+/// The variable is not a number.
 pub fn millis(name: &str, default: u64) -> Result<Duration> {
     let text = env(name);
     let millis = match &text {

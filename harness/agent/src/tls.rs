@@ -10,11 +10,11 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{CertificateError, ClientConfig, RootCertStore};
 
-/// Where the PEM files are. Nothing but the CA given here is trusted; host names are always verified.
+/// The paths of the PEM files. Only the given CA is trusted, and host names are always verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsFiles {
     pub ca: PathBuf,
-    /// Certificate chain and key; both or neither.
+    /// The paths of the client's certificate chain and of its private key.
     pub identity: Option<(PathBuf, PathBuf)>,
 }
 
@@ -49,7 +49,7 @@ impl TlsFiles {
     /// A rustls client configuration.
     ///
     /// # Errors
-    /// A file that cannot be read or holds no PEM of its kind.
+    /// A file cannot be read, or does not contain the expected certificate or key.
     pub fn client_config(&self) -> Result<ClientConfig> {
         let mut roots = RootCertStore::empty();
         for certificate in certificates(&self.ca)? {
@@ -64,8 +64,8 @@ impl TlsFiles {
     }
 }
 
-/// If a connection failed because of a host name mismatch: the names in the server's certificate, as rustls formats
-/// them.
+/// If a connection failed because of a host name mismatch, returns the names in the server's certificate, as rustls
+/// formats them.
 pub fn other_names(error: &anyhow::Error) -> Option<&[String]> {
     let mut causes = error.chain().filter_map(|cause| {
         // The error that an `io::Error` wraps is not part of the source chain.

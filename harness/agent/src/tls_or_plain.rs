@@ -18,7 +18,7 @@ use tokio_util::either::Either;
 
 use crate::lifecycle::LastClient;
 
-/// The first byte of a handshake.
+/// The first byte of a TLS handshake.
 const HANDSHAKE: u8 = 0x16;
 
 /// Delay after an accept error, such as too many open files.
@@ -26,7 +26,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 type Connection = Either<TcpStream, TlsStream<TcpStream>>;
 
-/// Yields connections once their first byte arrives. Silent ones, such as TCP probes, do not block the others.
+/// A listener that yields each connection once its first byte has arrived. A connection that sends nothing, such as a
+/// TCP probe, does not block the others.
 pub struct TlsOrPlain {
     address: SocketAddr,
     ready: Receiver<(Connection, SocketAddr)>,
@@ -114,7 +115,7 @@ impl Listener for TlsOrPlain {
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         match self.ready.recv().await {
             Some(client) => client,
-            // The sender lives as long as this receiver.
+            // This cannot happen: the accept task keeps its sender until this receiver is dropped.
             None => std::future::pending().await,
         }
     }

@@ -54,7 +54,7 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
     }
 }
 
-/// Saves the times left by the previous run, if any, to [`LOST`].
+/// If an earlier instance of this program has left times in the two files, copies them to [`LOST`].
 fn save_previous_times(directory: &Path) -> std::io::Result<()> {
     let [kept, synced] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(directory.join(name)).unwrap_or_default());
     if kept.is_empty() || synced.is_empty() {

@@ -1,5 +1,5 @@
-//! A session with an application's HTTP API. It fills in the contract's request templates and sends them, with the
-//! session's credentials and cookies, and with the values that it has saved from earlier responses.
+//! A session with an application's HTTP API. The session fills in the contract's request templates and sends the
+//! requests. It adds its credentials, its cookies, and the values that it has saved from earlier responses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -23,7 +23,7 @@ use crate::{http_client, lifecycle};
 
 const SETUP_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Shorter values are not treated as secrets, since redacting them would garble messages.
+/// A secret with fewer bytes than this is not redacted, since it would also match ordinary words in messages.
 const SHORTEST_SECRET: usize = 4;
 
 /// Which connection a request uses.
@@ -33,7 +33,8 @@ pub enum ConnectionMode {
     Kept,
     /// A new connection, which may reach another pod.
     New,
-    /// A new connection with a long timeout, for setup steps. Such a step may be slow, and may fail if it is repeated.
+    /// A new connection with a long timeout, for setup steps. Such a step may be slow, and a retry after a timeout
+    /// could fail because the first attempt has already taken effect.
     Patient,
 }
 
@@ -62,7 +63,7 @@ pub struct Api {
     kept: Client,
     fresh: Client,
     config: ApiConfig,
-    /// The name that `{client}` stands for.
+    /// A random name for this client, which fills the placeholder `{client}` in request templates.
     client: String,
     session: Mutex<Session>,
     /// Held while the client logs in again.
@@ -70,16 +71,16 @@ pub struct Api {
 }
 
 struct Session {
-    /// Secrets, and the values that the setup steps have saved.
+    /// The values of placeholders: secrets, and the values that the setup steps have saved from their responses.
     values: Values,
     cookies: BTreeMap<String, String>,
 }
 
 impl Api {
-    /// `connects_within` and `within` limit each request.
+    /// Creates a session. `connects_within` is the connect timeout, and `within` is the timeout of a whole request.
     ///
     /// # Errors
-    /// The variable of a secret is not set.
+    /// An environment variable that should hold a secret is not set.
     pub fn new(config: &ApiConfig, connects_within: Duration, within: Duration) -> Result<Self> {
         let common = |builder: ClientBuilder| {
             let builder = builder.connect_timeout(connects_within).timeout(within).redirect(Policy::none());
@@ -140,12 +141,12 @@ impl Api {
         Ok(())
     }
 
-    /// Sends a request, with `extra_values` for further placeholders. Returns the response if it is a success or a "not
-    /// found".
+    /// Sends a request. `extra_values` fills placeholders that the session has no value for, such as `{id}`. Returns
+    /// the response if its status means success or "not found".
     ///
     /// # Errors
-    /// The request got another response, or none. If the session has ended, the client logs in again for later
-    /// requests.
+    /// The response has any other status, or no response arrived. After a redirect, a 401 or a 403, the client logs in
+    /// again for the sake of later requests.
     pub async fn send(
         &self,
         request: &Request,
@@ -162,8 +163,8 @@ impl Api {
         Err(self.failure(request, extra_values, &response, ""))
     }
 
-    /// Sends a request that writes. Returns the id that the server chose. If the request does not say where the
-    /// response has an id, returns the value of the placeholder `{id}`.
+    /// Sends a request that writes, and returns the id of what was written. If the template's `id` names a part of the
+    /// response, the id is taken from there. Otherwise it is the value of `{id}` in `extra_values`.
     ///
     /// # Errors
     /// The write is not acknowledged, or its id is not known.
@@ -191,8 +192,8 @@ impl Api {
         part.extract(response).ok_or_else(|| self.failure(request, extra_values, response, &remark()))
     }
 
-    /// Builds the failure for an unwanted response. Only a 4xx status other than a timeout proves that the request had
-    /// no effect.
+    /// Builds the failure for an unwanted response. The outcome is `Failed` for a 4xx status other than the timeouts
+    /// 408 and 499. For any other status it is `Unknown`, since the request may have taken effect.
     pub fn failure(&self, request: &Request, extra_values: &Values, response: &Response, remark: &str) -> Failure {
         let location = Part::Header("location".to_owned()).extract(response).filter(|_| response.status / 100 == 3);
         let body = self.quoted(location.as_ref().unwrap_or(&response.body));
@@ -284,7 +285,8 @@ impl Api {
     }
 }
 
-/// Repeats a request while the server may be starting.
+/// Sends a request, and retries it while it gets no response, a 5xx status or 429, as it may from a server that is
+/// still starting.
 ///
 /// # Errors
 /// The request was refused, or was not answered `within` the time limit.
@@ -305,7 +307,7 @@ pub async fn retry_during_startup<T, F: Future<Output = Result<T, Failure>>>(
     }
 }
 
-/// The values of `{id}` and `{value}`.
+/// Returns values for the placeholders `{id}` and `{value}` of a request template.
 pub fn values(id: &str, value: &str) -> Values {
     [("id".to_owned(), id.to_owned()), ("value".to_owned(), value.to_owned())].into()
 }
@@ -320,7 +322,7 @@ async fn receive(request: RequestBuilder) -> reqwest::Result<Response> {
     Ok(Response { status, headers, body: String::from_utf8_lossy(&answer.bytes().await?).into_owned() })
 }
 
-/// The content type and the content.
+/// Returns the content type and the text of the request's body, or `None` if it has no body.
 fn body(request: &Request) -> Option<(&'static str, String)> {
     let form = request.form.as_ref().and_then(|form| {
         let url = Url::parse_with_params("http://form", form).ok()?;

@@ -1,5 +1,5 @@
-//! A worker that the clients of stores run to test changes of data. It creates keys, later overwrites or deletes each
-//! key, and reads old keys.
+//! A worker that tests whether a store keeps overwrites and deletes. It runs as part of a store's client. It creates
+//! keys, later overwrites or deletes each key, and reads old keys.
 //!
 //! The worker reads only after a write has succeeded. This ensures that its reused connection leads to the primary, not
 //! to a replica.
@@ -19,7 +19,7 @@ use super::recorder::{Completion, Recorder};
 /// these keys, since they change while a backup is taken.
 pub const PREFIX: &str = "gauntlet:changed:";
 
-/// This worker's process number in the history, which no other worker uses.
+/// The number that identifies this worker in the history. It is far above the numbers of the other workers.
 const PROCESS: u32 = 1000;
 
 /// A key is overwritten or deleted once this many newer keys exist.
@@ -34,7 +34,8 @@ pub trait Keys: Send {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion;
 }
 
-/// The SQL statement of a step, for a table with its keys in `column` and its values in the column `value`.
+/// Returns the SQL statement for a step. The table has its keys in the column that `column` names, and its values in a
+/// column called `value`.
 pub fn statement(table: &str, column: &str, key: &str, step: &Step) -> String {
     match (step, step.value()) {
         (Step::Read, _) => format!("SELECT value FROM {table} WHERE {column} = '{key}'"),
@@ -44,14 +45,14 @@ pub fn statement(table: &str, column: &str, key: &str, step: &Step) -> String {
     }
 }
 
-/// The reply to a step that has succeeded, and returned these values.
+/// Returns the reply to record for a successful step. `values` is the result of a read, and is ignored for other steps.
 pub fn reply(step: &Step, values: Vec<String>) -> Reply {
     if *step == Step::Read { Reply::Values { values } } else { Reply::Committed }
 }
 
-/// Runs the worker until it is cancelled, with a `pause` after each operation. Choose a pause that lets this worker
-/// keep up with the client's other workers, because scenarios wait until every group of operations has had enough
-/// successes.
+/// Runs the worker until it is cancelled, with a `pause` after each operation. The pause should be short enough for
+/// this worker to complete operations about as often as the client's other workers. Scenarios wait for a number of
+/// successes from each group of operations, so a slow worker would delay them.
 ///
 /// # Errors
 /// The history cannot be written.
@@ -80,8 +81,8 @@ pub async fn work(
     Ok(())
 }
 
-/// The steps of one round: create the `new` key, change and read a recent key, and read a key from halfway through the
-/// client's run.
+/// Returns the steps of one round: create the `new` key, change and read a recent key, and read an old key from the
+/// middle of `created`.
 fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
     let mut steps = vec![(new.clone(), Step::Create { value: new })];
     if let Some(index) = created.len().checked_sub(CHANGE_AFTER_KEYS) {

@@ -18,24 +18,24 @@ use serde_json::{Map, Value};
 pub struct Config {
     /// The client's name in its history. A suffix is added to distinguish restarts.
     pub client: String,
-    /// Where the history goes; must be writable.
+    /// The directory for the history files. It must be writable.
     pub history_dir: PathBuf,
     /// The address of the control API.
     pub control: SocketAddr,
     /// How long a worker pauses between two operations.
     pub pause_ms: u64,
-    /// How long one operation may take before its outcome is called unknown.
+    /// How long one operation may take before its outcome is recorded as unknown.
     pub op_timeout_ms: u64,
     /// How long the client may take to reach the system when it starts.
     pub start_timeout_ms: u64,
-    /// The timeout for reading the final state back. For a NATS stream, it limits each request. For the stream's
-    /// consumer, it limits the time without progress.
+    /// The timeout for reading the final state back. When a NATS stream is read, it applies to each request. When a
+    /// NATS consumer is drained, it is the longest time in which the backlog may fail to shrink.
     pub verify_timeout_ms: u64,
     /// DNS names that are looked up while operations fail, to detect stale DNS answers.
     pub names: Vec<String>,
     /// The settings of a store's client, in the format of that kind of store.
     pub store: Map<String, Value>,
-    /// The HTTP settings for the client of a pipeline or of records.
+    /// The HTTP settings of the `pipeline` and `records` clients.
     pub api: ApiConfig,
     pub pipeline: PipelineConfig,
     pub records: Option<RecordsConfig>,
@@ -50,8 +50,8 @@ pub struct ServiceConfig {
     pub name: String,
     /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
     pub url: String,
-    /// For a `url` with the scheme `tcp`, the same address with the scheme `http` or `dns`. The client uses this URL
-    /// instead of `url` if the server answers a request to it.
+    /// A guess at the protocol of a `tcp` URL: the same address with the scheme `http` or `dns`. If the server answers
+    /// a request to this URL, the client uses it instead of `url`.
     pub suggested_url: Option<String>,
     /// The host's address. If unset, the name is resolved for each connection.
     pub address: Option<IpAddr>,
@@ -59,14 +59,15 @@ pub struct ServiceConfig {
     pub header: Option<(String, String)>,
     /// The certificate that the server must present over TLS.
     pub certificate: ServerCertificate,
-    /// The HTTP status that counts as success. If unset, every status does, unless `fails_on_server_errors` is set.
+    /// The HTTP status that counts as success. If unset, any status counts as success, except as
+    /// `fails_on_server_errors` says.
     pub expect: Option<u16>,
-    /// If no status is expected, count 500 and above as failures.
+    /// Whether a 5xx status counts as a failure. Ignored if `expect` is set.
     pub fails_on_server_errors: bool,
     /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
-    /// Whether a worker stops at its first failure after a success. This is used if `url` is the address of a pod,
-    /// because another pod may get that address later.
+    /// Whether a worker that has had a success stops at its next failure. This is set if `url` has the IP address of a
+    /// pod, because once that pod is gone, another pod may get its address.
     pub until_failure: bool,
 }
 
@@ -80,15 +81,15 @@ pub struct PipelineConfig {
     pub workers: u32,
 }
 
-/// What all requests to an HTTP API have in common. The contract's `records` describe the fields.
+/// The settings that apply to all requests to an HTTP API. Most fields are documented under `records` in the contract.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ApiConfig {
-    /// The addresses of hosts. Other names are resolved for each connection.
+    /// The IP addresses to use for these host names. Other names are resolved for each connection.
     pub addresses: BTreeMap<String, IpAddr>,
-    /// The environment variable that has the value of each placeholder.
+    /// Maps the name of each secret placeholder to the environment variable that holds its value.
     pub secrets: BTreeMap<String, String>,
-    /// The values of further placeholders, which are also treated as secrets.
+    /// Maps the names of further placeholders directly to their values, which are also treated as secrets.
     pub tokens: BTreeMap<String, String>,
     pub headers: BTreeMap<String, String>,
     pub basic_auth: Option<String>,
@@ -101,7 +102,7 @@ pub struct ApiConfig {
 pub struct RecordsConfig {
     /// The name of these records' operations in the history.
     pub name: String,
-    /// The request that writes a record. Unused for a user's own client.
+    /// The request that writes a record. It is not used if a user's own program does the writes.
     #[serde(default)]
     pub write: Request,
     #[serde(default)]
@@ -147,7 +148,7 @@ impl Default for PipelineConfig {
 }
 
 impl Config {
-    /// The settings under `store`.
+    /// Parses the field `store` into the settings of one kind of store.
     ///
     /// # Errors
     /// The settings are not valid for this kind of store.

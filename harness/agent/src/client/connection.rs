@@ -53,7 +53,7 @@ fn authority(url: &str) -> &str {
     url.split("://").nth(1).unwrap_or(url).split('/').next().unwrap_or_default()
 }
 
-/// The root cause of an error. The outer errors only repeat the address.
+/// The root cause of an error. The errors that wrap it add nothing but the address.
 pub fn innermost(error: &dyn StdError) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
@@ -69,8 +69,9 @@ pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'stat
     })
 }
 
-/// Whether an HTTP/2 request definitely was not processed: the server sent GOAWAY with `NO_ERROR` and a last stream id
-/// below the request's (RFC 9113, 8.7), or the connection closed before the request was sent.
+/// Whether the server definitely did not process an HTTP/2 request. That is so if the connection closed before the
+/// request was sent, or if the server sent GOAWAY with `NO_ERROR` and a last stream id below that of the request (RFC
+/// 9113, 8.7).
 pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     let is_graceful_go_away =
         |error: &h2::Error| error.is_go_away() && error.is_remote() && error.reason() == Some(h2::Reason::NO_ERROR);
@@ -156,7 +157,7 @@ pub fn accepting_any(version: &'static SupportedProtocolVersion) -> ClientConfig
     builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth()
 }
 
-/// Connects for a [`Channel`].
+/// Opens the connections of a gRPC [`Channel`].
 struct Connector {
     tls: Tls,
     service: ServiceConfig,
@@ -178,10 +179,11 @@ impl Service<Uri> for Connector {
     }
 }
 
-/// Accepts a server's certificate if it is one that the deployment configures for the host. The issuer is not verified.
+/// Checks a server's certificate against the [`ServerCertificate`] that is configured for its host. The issuer is not
+/// verified.
 #[derive(Debug)]
 struct Verifier {
-    /// Keyed by lowercase host. Other hosts may present any certificate.
+    /// The expected certificates, by lowercase host name. A host without an entry may present any certificate.
     by_host: HashMap<String, ServerCertificate>,
     algorithms: WebPkiSupportedAlgorithms,
 }
@@ -206,7 +208,8 @@ impl Verifier {
         }
         let certificate = ParsedCertificate::try_from(presented)?;
         verify_server_name(&certificate, name)?;
-        // With no trust anchors this always fails. Only validity period errors matter, and those are checked first.
+        // This call only checks the validity period. Without trust anchors it always fails, but it reports an expired
+        // or not yet valid certificate before it reports an unknown issuer.
         let no_roots = RootCertStore::empty();
         match verify_server_cert_signed_by_trust_anchor(&certificate, &no_roots, &[], now, self.algorithms.all) {
             Err(Error::InvalidCertificate(

@@ -30,7 +30,7 @@ fn a_certificate_is_right_for_its_host_while_it_is_valid() {
     let one_of = |known: &[&rcgen::Certificate]| {
         ServerCertificate::OneOf(known.iter().map(|certificate| certificate.pem()).collect())
     };
-    // Certificates of tests are valid from 1975 to 4096.
+    // The certificates that rcgen generates are valid from 1975 to 4096. These times are in Unix seconds.
     let early = 0;
     let now = 1_800_000_000;
     let late = 70_000_000_000;

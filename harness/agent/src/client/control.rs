@@ -1,4 +1,5 @@
-//! A client's HTTP control API, and a command for it that can be run by exec.
+//! The HTTP API that controls a running client, and the command `agent control`, which calls that API from inside the
+//! client's pod.
 
 use std::net::SocketAddr;
 use std::process::ExitCode;

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// A header with the id 7 and one question, that does not request recursion.
+/// The header of the query: id 7, recursion not desired, one question.
 const HEADER: &[u8] = &[0, 7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
 
 /// Asks for the A record of the API server's Service. A cluster DNS server has this record, and other servers refuse

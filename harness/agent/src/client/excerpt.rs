@@ -1,10 +1,10 @@
-//! The start of a request's or a response's body, for messages.
+//! Shortens the body of a request or a response, so that an error message can quote it.
 
 /// How much of a body a message quotes, in characters.
 const MAX_CHARACTERS: usize = 300;
 
-/// Returns the start of a text, on one line. The text is cut only at a separator, such as a space or a quote, because
-/// the redactor would not recognise half of a secret.
+/// Returns the start of a text, on one line. The text is cut only at a separator, such as a space or a quote, because a
+/// secret that was cut in half would not be recognised when the reports are redacted.
 pub fn excerpt(text: &str) -> String {
     let line = text.split_whitespace().take(MAX_CHARACTERS).collect::<Vec<_>>().join(" ");
     let Some((end, _)) = line.char_indices().nth(MAX_CHARACTERS) else { return line };

@@ -33,7 +33,7 @@ pub async fn watch(names: Vec<String>, recorder: Arc<Recorder>, running: Cancell
 
 async fn look_up(name: &str, recorder: &Recorder) -> Result<()> {
     let at_us = recorder.now().wall_us;
-    // A timeout gives no information about the records.
+    // Record nothing after a timeout, since it does not show which addresses the name has.
     let Ok(found) = timeout(LOOKUP_INTERVAL, lookup_host((name, 0))).await else { return Ok(()) };
     let addresses = found.into_iter().flatten().map(|address| address.ip().to_string()).collect();
     recorder.observe(Observation::Lookup { name: name.to_owned(), addresses, at_us })

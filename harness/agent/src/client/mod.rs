@@ -1,15 +1,16 @@
 //! Clients that use a system from within the cluster and record a history.
 //!
-//! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment variables
-//! that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]). A client has
-//! *sessions*, each with a configuration ([`Config`]) and a history. `GAUNTLET_CLIENT_CONFIG` configures the unnamed
-//! session. Each operation is written to the history file before it is sent.
+//! A client is started with `agent client pipeline|records|services|STORE`. Servers and credentials come from the same
+//! environment variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
+//! A client has *sessions*, each with a configuration ([`Config`]) and a history. `GAUNTLET_CLIENT_CONFIG` configures
+//! the unnamed session. Each operation is written to the history file before it is sent.
 //!
-//! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070,
-//! with `?session=NAME`: `POST /start` (opens the session if the body is a configuration, and responds once the system
-//! is reachable), `POST /stop`, `POST /verify` (reads the final state back), `POST /close`, `GET /status`,
-//! `GET /history` (JSON lines), `GET /peers` (for stores with voting peers). `agent control COMMAND` sends the same
-//! requests through exec. SIGTERM stops the client, prints a summary of each session and exits with 0.
+//! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. The harness controls it over HTTP on port 7070
+//! ([`control`]), and selects it with `?session=NAME`. The requests are `POST /start` (opens the session if the body is
+//! a configuration, and responds once the system is reachable), `POST /stop`, `POST /verify` (reads the final state
+//! back), `POST /close`, `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores whose members elect a
+//! leader). `agent control COMMAND` sends the same requests from inside the pod. SIGTERM stops the client, prints a
+//! summary of each session and exits with 0.
 
 mod api;
 pub(crate) mod changed_keys;
@@ -47,10 +48,11 @@ use crate::{lifecycle, output};
 use recorder::Recorder;
 use sessions::Sessions;
 
-/// The workers of a running client. A worker returns an error only if it cannot record any more.
+/// The workers of a running client. A worker returns an error only if it can no longer write to the history.
 pub(crate) type Workers = JoinSet<Result<()>>;
 
-/// The client of one store, pipeline, kind of records or set of Services.
+/// A client that generates load on one subject: a store, a job pipeline, an API that stores records, or a set of
+/// Services.
 #[async_trait]
 pub(crate) trait Client: Send + Sync {
     /// Waits up to `timeout` for the system, then starts workers that run until `running` is cancelled.
@@ -61,21 +63,23 @@ pub(crate) trait Client: Send + Sync {
         timeout: Duration,
     ) -> Result<Workers>;
 
-    /// Reads the final state back into the history. If that fails, the history holds a failed dump.
+    /// Reads the final state of the system and records it in the history. If that fails, the failure is recorded as
+    /// `Observation::DumpFailed`.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()>;
 
-    /// Describes how a user's own client program misbehaved, if it did. The history must then not be checked.
+    /// Describes how a user's own client program misbehaved, if it did. The history of such a program is unreliable and
+    /// must not be checked.
     fn defect(&self) -> Option<String> {
         None
     }
 
-    /// The store's view of its voting peers.
+    /// Asks a store that elects leaders, such as etcd or NATS, for the status of its members.
     async fn peers(&self) -> Result<Value> {
         bail!("this client uses no store with voting peers")
     }
 }
 
-/// The kinds of clients, other than the protocols of stores.
+/// The kinds of clients that do not test a store. A store's client is named after its protocol.
 pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 
 #[derive(Args)]

@@ -42,7 +42,7 @@ struct JobView {
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 struct Details {
-    /// How many times the job has completed.
+    /// How many times the job has completed. More than one means that it was executed repeatedly.
     ends: Option<u32>,
     runs: Vec<JobRun>,
 }
@@ -79,7 +79,8 @@ impl PipelineClient {
         accepted.map_or_else(|failure| failure.completion, |job| Completion::ok(Reply::JobSubmit { job }))
     }
 
-    /// Looks up the remaining jobs and returns the last error.
+    /// Asks the gateway for the status of each job in `remaining`, and stores the answers there. Returns the error of
+    /// the last lookup that failed, if any.
     async fn look_up_all(&self, remaining: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
         let jobs: Vec<String> = remaining.keys().cloned().collect();
         let mut answers = stream::iter(jobs)
@@ -128,7 +129,8 @@ impl Client for PipelineClient {
         lifecycle::retry_until_reached("the gateway", timeout, &running, || async {
             match self.api.send(&self.pipeline.status, &unknown_job, ConnectionMode::Kept).await {
                 Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
-                // The gateway itself refused the request, so it is up. The history will show further refusals.
+                // Any status below 500 shows that the gateway is up. If it keeps refusing requests, the history will
+                // show that.
                 _ => Ok(()),
             }
         })
@@ -140,7 +142,7 @@ impl Client for PipelineClient {
         Ok(workers)
     }
 
-    /// Polls every job until all have completed.
+    /// Polls the submitted jobs until they have ended or the timeout expires, and records the last state of each.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         let deadline = Instant::now() + self.verify_timeout;
         let mut remaining: BTreeMap<String, TrackedJob> = jobs(recorder)?;
@@ -172,10 +174,10 @@ impl Client for PipelineClient {
     }
 }
 
-/// The known state of a job while waiting for it to complete.
+/// What the client knows about a job while it waits for the job to end.
 #[derive(Clone)]
 struct TrackedJob {
-    /// Whether the gateway accepted the job.
+    /// Whether the gateway confirmed the submission. `false` means that the outcome of the submission is unknown.
     accepted: bool,
     /// The last response. `Some(None)` means that the gateway does not know the job.
     last_view: Option<Option<JobView>>,
@@ -187,7 +189,7 @@ impl TrackedJob {
     }
 }
 
-/// Jobs that were accepted, and those that may have been.
+/// Returns the jobs in the history whose submission succeeded or has an unknown outcome.
 fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, TrackedJob>> {
     let history = recorder.history().context("the history cannot be read")?;
     let mut jobs = BTreeMap::new();

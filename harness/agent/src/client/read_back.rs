@@ -17,7 +17,7 @@ pub type Values = BTreeMap<String, (String, Option<u64>)>;
 /// Calls `read` until it succeeds. Then records the final state of each key that the client wrote or that `read` found.
 ///
 /// # Errors
-/// No read succeeded `within` the time; the history then holds a failed dump.
+/// No read succeeded `within` the time limit. The failure is also recorded in the history.
 pub async fn values<F: Future<Output = Result<Values>>>(
     recorder: &Recorder,
     within: Duration,

@@ -1,4 +1,4 @@
-//! Writes the history to a file.
+//! Writes a client's *history* to a file: the start and the result of each operation, and what the client observed.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -44,7 +44,7 @@ impl Completion {
     }
 }
 
-/// One client's recorder.
+/// Appends entries to one client's history, and counts the outcomes of its operations.
 pub struct Recorder {
     client: String,
     directory: PathBuf,
@@ -118,16 +118,18 @@ impl Recorder {
         &self.client
     }
 
-    /// Registers a group before its first operation, so that callers waiting for successes do not overlook it.
+    /// Makes [`Self::status`] list a group before any of its operations has completed. Otherwise, a caller that waits
+    /// for successes in every listed group would not wait for this one.
     pub fn expect(&self, group: OperationGroup) {
         self.tallies.lock().groups.entry(group).or_default();
     }
 
-    /// Records the start of an operation, and returns its id. Call this before the operation is sent. A `group`
-    /// consists of operations that are expected to fail together.
+    /// Records the start of an operation, and returns its id. Call this before the operation is sent. `process` is the
+    /// number of the worker that sends it. `group` gathers operations that are expected to fail together, such as the
+    /// writes to one shard.
     ///
     /// # Errors
-    /// The history cannot be written; then the operation must not happen.
+    /// The history cannot be written. The caller must then not send the operation.
     pub fn invoke(&self, process: u32, group: &OperationGroup, op: Operation) -> Result<u64> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         self.tallies.lock().under_way.insert(id, group.clone());
@@ -279,7 +281,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let recorder = Recorder::create(directory.path(), "c").unwrap();
         recorder.invoke(0, &group(), probe()).unwrap();
-        // A device that is always full.
+        // Every write to `/dev/full` fails with ENOSPC.
         let real = recorder.file.lock().replace(OpenOptions::new().write(true).open("/dev/full").unwrap());
         let error = format!("{:#}", recorder.invoke(0, &group(), probe()).unwrap_err());
         assert!(error.contains("No space left"), "{error}");

@@ -116,7 +116,7 @@ impl Runner {
         Ok(())
     }
 
-    /// The phase, the counters, and the client's own last error.
+    /// Returns the phase, the counts of operations, and the last error of the client itself, such as a crashed worker.
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
         let state = self.state.lock();
@@ -126,15 +126,15 @@ impl Runner {
         status
     }
 
-    /// The store's view of its peers.
+    /// Asks the store for the status of its members.
     ///
     /// # Errors
-    /// The store does not respond, or has no voting peers.
+    /// The store does not respond, or is of a kind that elects no leader.
     pub async fn peers(&self) -> Result<Value> {
         self.client.peers().await
     }
 
-    /// The whole history, JSON lines.
+    /// Returns the whole history as JSON lines.
     ///
     /// # Errors
     /// A file that cannot be read.

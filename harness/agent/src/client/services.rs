@@ -1,7 +1,7 @@
-//! The Services client: sends requests to each Service continuously, using the protocol of its URL: HTTP, HTTP/2,
-//! gRPC, WebSocket, server-sent events, Redis, NATS, DNS or a plain TCP connect. Half of the workers reuse their
-//! connections. A request is *ok*, *refused* if its connection was refused, *failed* if it definitely failed for
-//! another reason, and otherwise *unknown*.
+//! The Services client: sends requests to each Service continuously, using the protocol of its URL: HTTP, HTTP/2, gRPC,
+//! WebSocket, server-sent events, Redis, NATS, DNS or a plain TCP connect. Each Service has two workers: one reuses its
+//! connections, and the other connects for each request. A request is *ok*, *refused* if its connection was refused,
+//! *failed* if it definitely failed for another reason, and otherwise *unknown*.
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -39,17 +39,18 @@ use crate::{http_client, lifecycle};
 /// Maximum number of in-flight requests per worker.
 const MAX_IN_FLIGHT: usize = 32;
 
-/// How long a worker waits at its start for a connection to succeed, because NetworkPolicies admit a new pod only
-/// shortly after it starts. Failures are recorded only after this wait.
+/// How long a new worker waits for a first connection to succeed, before it starts to record requests. A NetworkPolicy
+/// may allow a new pod's traffic only a moment after the pod has started.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Time without a response after which a connection counts as dead.
 const DEAD_CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A connection that closes this soon after a request may have been closed before the request arrived.
+/// If a connection closes within this time after a request was sent, the server may have closed it before the request
+/// arrived.
 const CLOSE_RACE_WINDOW: Duration = Duration::from_millis(250);
 
-/// How long a failed request waits for the body of its response.
+/// How long to wait for the body of an error response, which the error message quotes.
 const BODY_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Two clients: one that connects for each request, and one that keeps its connections.
@@ -80,7 +81,7 @@ pub struct ServicesClient {
     tls: Tls,
     /// Reused gRPC channels, by URL.
     channels: Mutex<HashMap<String, Channel>>,
-    /// The suggested URLs that have answered with something other than a failure of the server.
+    /// The suggested URLs ([`ServiceConfig::suggested_url`]) that have responded at least once without a server error.
     served: Mutex<HashSet<String>>,
     pause: Duration,
     timeout: Duration,
@@ -268,8 +269,8 @@ impl ServicesClient {
         }
     }
 
-    /// Like [`Self::check`], but reuses the previous connection unless its request failed: an unresponsive pod may
-    /// never recover, and other pods may be serving.
+    /// Like [`Self::check`], but reuses the connection of the previous call if that call succeeded. After a failure it
+    /// reconnects, because an unresponsive pod may never recover while other pods are serving.
     async fn check_kept(&self, service: &ServiceConfig) -> Completion {
         let channels = || self.channels.lock();
         let known = channels().get(&service.url).cloned();
@@ -283,8 +284,8 @@ impl ServicesClient {
         completion
     }
 
-    /// A gRPC health check. A server without the health service counts as ok, and one that returns `UNAVAILABLE` as
-    /// failed.
+    /// Sends a gRPC health check. It counts as ok if the server has no health service, and as failed if the server
+    /// returns `UNAVAILABLE` or `NOT_SERVING`.
     ///
     /// A call that the server provably never saw is sent once more, as gRPC's own libraries do whatever their settings
     /// ("transparent retries", gRFC A6). Otherwise no server could shut down without failing calls.
@@ -320,8 +321,8 @@ impl ServicesClient {
         }
     }
 
-    /// A request is sent once more if its reused connection closes just as the request is sent, as browsers and proxies
-    /// do (RFC 9112, 9.3.1). No server can close an idle connection without that race.
+    /// Sends an HTTP GET request. If a reused connection closes just as the request is sent, the request is sent once
+    /// more, as browsers and proxies do (RFC 9112, 9.3.1). No server can close an idle connection without that race.
     async fn get(&self, service: &ServiceConfig, reuses_connection: bool) -> Completion {
         let (clients, url) = match service.url.split_once("://") {
             Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),
@@ -356,7 +357,9 @@ impl ServicesClient {
         }
     }
 
-    /// Whether a suggested URL that has served before now reports a failure of the server. Remembers that it serves.
+    /// Whether `status` is a server error from a suggested URL that has earlier responded without one. A suggested URL
+    /// is only a guess, so one that has always returned 500, for example, does not count as failing. Any other status
+    /// marks the URL as working.
     fn has_stopped_serving(&self, service: &ServiceConfig, status: StatusCode) -> bool {
         if service.suggested_url.as_ref() != Some(&service.url) {
             return false;
@@ -381,7 +384,7 @@ impl Client for ServicesClient {
         Ok(self.spawn(&recorder, &running))
     }
 
-    /// This client writes nothing, so there is nothing to read back.
+    /// This client keeps no lasting data, so there is nothing to read back.
     async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
         Ok(())
     }
@@ -403,8 +406,8 @@ fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'stati
     if is_refusal(causes) { Completion::refused(text) } else { Completion::failed(text) }
 }
 
-/// Whether a status counts as success. For the endpoint of a Kubernetes probe, every status counts, because a store may
-/// report itself as unhealthy for a while although it serves requests.
+/// Whether a status counts as success. By default, every status does. The URL may be that of a Kubernetes probe, where
+/// a store may report itself as unhealthy for a while although it serves requests.
 fn is_success_status(service: &ServiceConfig, status: StatusCode) -> bool {
     match service.expect {
         Some(expected) => status.as_u16() == expected,
@@ -412,7 +415,7 @@ fn is_success_status(service: &ServiceConfig, status: StatusCode) -> bool {
     }
 }
 
-/// Whether a request has succeeded.
+/// Unwraps the result of a finished request task, and returns whether the request succeeded.
 ///
 /// # Errors
 /// The request could not be recorded.
@@ -436,10 +439,11 @@ mod tests {
         ServiceConfig { url: format!("grpc://{}", listener.local_addr().unwrap()), ..Default::default() }
     }
 
-    /// A generous timeout, for cases in which only a slow machine causes delay.
+    /// A timeout for requests that are not expected to time out. It is long enough for a slow machine.
     const PATIENT_MS: u64 = 20_000;
 
-    /// The outcomes of requests to these Services: one over a new connection, then two over a reused one.
+    /// Sends three requests to each Service, and returns their outcomes. The first uses a new connection, and the other
+    /// two share a reused one.
     async fn outcomes(services: &[ServiceConfig], op_timeout_ms: u64) -> Vec<(String, Outcome, Option<String>)> {
         let directory = tempfile::tempdir().unwrap();
         let recorder = Arc::new(Recorder::create(directory.path(), "client").unwrap());

@@ -25,7 +25,7 @@ impl Sessions {
         Self { factory, open: Mutex::default() }
     }
 
-    /// Opens an idle session, in place of one with the same name.
+    /// Opens an idle session. If a session with this name is open already, it is closed first.
     ///
     /// # Errors
     /// The configuration is invalid, or the history cannot be written.
@@ -54,10 +54,11 @@ impl Sessions {
         runner.delete_history()
     }
 
-    /// The store's view of its peers. If `name` is empty and that session is not open, a temporary client is used.
+    /// Asks the store for the status of its members, through the session `name`. If `name` is empty and no unnamed
+    /// session is open, a temporary client is used.
     ///
     /// # Errors
-    /// The store does not respond, or has no voting peers.
+    /// The store does not respond, or is of a kind that elects no leader.
     pub async fn peers(&self, name: &str) -> Result<serde_json::Value> {
         match self.get(name) {
             Err(_) if name.is_empty() => (self.factory)(&Config::default())?.peers().await,

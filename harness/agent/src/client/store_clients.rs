@@ -1,5 +1,6 @@
-//! Functional checks of stores: a written value can be read, and a published message arrives. A store that requires
-//! authentication or is read-only also counts as responding.
+//! Checks that the store behind a Service works: Redis returns a value that was just written, and NATS delivers a
+//! message that was just published. A store that requires authentication or is read-only also passes, since it has
+//! responded.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -22,8 +23,8 @@ const KEY_TTL_SECONDS: u64 = 60;
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(3);
 
-/// Timeout on a reused connection before reconnecting: an unresponsive pod may never recover, and other pods may be
-/// serving.
+/// How long to wait for an answer on a reused connection before reconnecting. An unresponsive pod may never recover
+/// while other pods are serving.
 const REUSED_CONNECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Connections that are kept, by address.
@@ -75,8 +76,8 @@ impl StoreClients {
     }
 }
 
-/// Runs `work` on the reused connection, or on a new one if none works. `connect` returns `None` if the server requires
-/// authentication, which counts as success.
+/// Runs `work` on the kept connection to `address` if `reuses_connection` is set. Uses a new connection otherwise, and
+/// also if the kept one fails. `connect` returns `None` if the server requires authentication, which counts as success.
 async fn with_connection<C: Clone>(
     connections: &Connections<C>,
     address: &str,
@@ -147,7 +148,8 @@ async fn connect_nats(address: &str) -> Result<Option<Client>> {
 }
 
 async fn publish_and_receive(client: Client) -> Result<()> {
-    // Fail at once, since the client would block until it reconnects, while other pods may be serving.
+    // Fail at once if the connection is lost. The NATS client would block until it has reconnected, although a new
+    // connection might reach another pod right away.
     ensure!(client.connection_state() == State::Connected, "the connection is lost");
     let subject = client.new_inbox();
     let mut messages = client.subscribe(subject.clone()).await?;

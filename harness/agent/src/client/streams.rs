@@ -19,7 +19,7 @@ use super::config::ServiceConfig;
 use super::connection::{Connection, HTTP1, Tls, shortened};
 use crate::event_stream::CONTENT_TYPE as EVENTS;
 
-/// Timeout for reading data that has already arrived.
+/// A very short timeout, so that a read returns only data that has already arrived.
 const READ_TIMEOUT: Duration = Duration::from_millis(5);
 
 /// Maximum number of chunks read at a time, since a stream may never pause.
@@ -54,7 +54,8 @@ impl Streams {
         }
         let kept = self.sockets.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
-        // Take the socket out, so that a cancelled call leaves no stuck socket for the next one.
+        // Take the socket out of its slot. If this call times out and is dropped, the stuck socket is dropped with it,
+        // and the next call opens a new one.
         let mut previous = kept.take();
         let is_open = match &mut previous {
             Some(socket) => ping(socket).await.is_ok(),

@@ -17,8 +17,8 @@ use std::path::Path;
 /// If more files match, only this many of the most recently changed files are damaged.
 const MAX_FILES: usize = 16;
 
-/// How many bytes, ending with the damaged byte, are compared to detect whether the server has overwritten that part of
-/// the file since the flip.
+/// The number of bytes before the damaged byte that are hashed together with it. If the hash differs later, the server
+/// has overwritten that part of the file since the flip.
 const COMPARED_BYTES: u64 = 64;
 
 const BLOCK: u64 = 1 << 16;
@@ -51,7 +51,8 @@ fn flipped(root: &Path, path_pattern: &str, seed: Seed) -> Result<Vec<BitFlip>> 
     Ok(flips)
 }
 
-/// `None` if the file is gone, or has no data.
+/// Flips one bit in the file, at an offset that the seed chooses. Returns `None` if the file is gone, is empty or
+/// contains only zeros.
 fn flip_in(root: &Path, path: &str, seed: Seed) -> io::Result<Option<BitFlip>> {
     let Some(file) = open(&root.join(path))? else { return Ok(None) };
     let Some(last) = last_data(&file)? else { return Ok(None) };

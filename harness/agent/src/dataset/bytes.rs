@@ -8,7 +8,8 @@ pub fn generate(name: &str, count: usize) -> Vec<u8> {
     blocks.take(count).collect()
 }
 
-/// A digest of length-prefixed parts, so that different splits of the same bytes differ.
+/// A digest of a sequence of byte strings. Each is hashed with its length, so `["ab", "c"]` and `["a", "bc"]` have
+/// different digests.
 #[derive(Default)]
 pub struct Summary(Sha256);
 

@@ -15,7 +15,7 @@ pub struct Entry {
     /// Relative to the listed directory.
     pub path: String,
     directory: bool,
-    /// Bytes; for a directory the total of its files.
+    /// The size in bytes. For a directory, this is the total size of the files below it.
     size: u64,
 }
 

@@ -1,8 +1,9 @@
-//! `agent dataset`: the files of backups and volumes, and the content of test datasets.
+//! `agent dataset`: lists, copies and damages the files of backups and volumes. This module also generates the content
+//! of test datasets.
 //!
-//! - [`notes`]: marker files that pods write for each other
+//! - [`notes`]: prints a text file that an agent has left on a volume
 //! - [`files`]: directory listings; [`truncate`], [`bit_flips`]: damaging files
-//! - [`transfer`]: files on their way to and from the harness
+//! - [`transfer`]: copies files between a pod and the harness
 //! - [`bytes`]: deterministic content derived from names
 
 mod bit_flips;

@@ -1,4 +1,4 @@
-//! Small text files that an agent has left on a volume.
+//! Reads a small text file that an agent has left on a volume, such as the result of `agent unsynced`.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Moves files between a pod and the harness, as one line: a compressed `tar` archive in Base64.
+//! Moves files between a pod and the harness, as a compressed `tar` archive that is encoded as one line of Base64.
 
 use std::fs::Metadata;
 use std::io::ErrorKind;
@@ -17,7 +17,8 @@ use crate::output;
 /// The size limit of an archive, since both sender and receiver keep it in memory.
 const MAX_BYTES: u64 = 256 << 20;
 
-/// Prints the files below a directory that were created or written since a time, in seconds since 1970.
+/// Prints the files below a directory that were created or modified at or after `since`, a Unix time in seconds. The
+/// output is an archive in Base64.
 pub fn pack(directory: &Path, since: u64) -> Result<()> {
     output::line(packed(directory, UNIX_EPOCH + Duration::from_secs(since))?)
 }
@@ -37,7 +38,7 @@ fn unpack_line(line: &str, directory: &Path) -> Result<()> {
 
 fn packed(directory: &Path, since: SystemTime) -> Result<String> {
     let mut files = files_below(directory)?;
-    // Ignore ctime, since `fsGroup` updates it at each mount.
+    // Do not use a file's ctime, since the kubelet updates it at each mount if the pod sets `fsGroup`.
     files.retain(|(_, metadata)| {
         [metadata.modified(), metadata.created()].into_iter().flatten().any(|time| time >= since)
     });

@@ -32,13 +32,13 @@ pub fn truncate(root: &Path, path: &Path, damage: Damage) -> Result<()> {
     output::line(json!({"file": file, "whole": original, "left": remaining_bytes}))
 }
 
-/// Returns how many bytes are left.
+/// Truncates the file to `bytes`, and returns that size.
 fn shorten(file: &Path, bytes: u64) -> io::Result<u64> {
     fs::File::options().write(true).open(file)?.set_len(bytes)?;
     Ok(bytes)
 }
 
-/// Writes the inverse of the original's last byte. Returns the file size.
+/// Sets the last byte of `file` to the bitwise inverse of the last byte of `original`. Returns the file size.
 fn change_last_byte(original: &Path, file: &Path) -> io::Result<u64> {
     let mut original = fs::File::open(original)?;
     let mut last = [0];
@@ -79,7 +79,8 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     to.sync_all()
 }
 
-/// The file at `path`, or the largest file in that directory by its size before any damage.
+/// Returns `path` if it is a file, or the largest file in it if it is a directory. A damaged file counts with its
+/// original size, so that the same file is chosen after it was truncated.
 fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     let path = root.join(path);
     let unreadable = || format!("{} could not be read", path.display());
@@ -100,7 +101,8 @@ fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     found.pop().map(|(_, file)| file).with_context(|| format!("{} holds no file", path.display()))
 }
 
-/// Path of the saved copy: at the root of the volume, under a name that no backup uses.
+/// Returns the path at which the undamaged copy of `file` is saved: at the root of the volume, under a name that no
+/// backup uses.
 fn saved_copy(root: &Path, file: &Path) -> PathBuf {
     let relative_name = file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('/', "_");
     root.join(format!(".gauntlet-whole-{relative_name}"))

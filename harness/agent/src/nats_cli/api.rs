@@ -28,7 +28,8 @@ impl Api {
         accepted(&self.request(&format!("$JS.API.{subject}"), None, body).await?.payload)
     }
 
-    /// Collects the list in `field` from all pages of the response.
+    /// Sends a listing request such as `STREAM.NAMES` for each page of results, and collects the names in the `field`
+    /// of each response.
     pub async fn names(&self, subject: &str, field: &str) -> Result<Vec<String>> {
         let mut names = Vec::new();
         loop {
@@ -41,7 +42,8 @@ impl Api {
         }
     }
 
-    /// The headers and body, as text, of the stream message that the request selects.
+    /// Fetches one stored message of a stream, and returns its headers and its body as text. `request` selects the
+    /// message, for example `{"seq": 7}`.
     pub async fn stored(&self, stream: &str, request: Value) -> Result<(String, String)> {
         let answer = self.call(&format!("STREAM.MSG.GET.{stream}"), request).await?;
         let decoded = |field: &str| {
@@ -53,7 +55,7 @@ impl Api {
         Ok((decoded("hdrs")?, decoded("data")?))
     }
 
-    /// Sends a destructive request. Requires `force`, since the real command would ask for confirmation here.
+    /// Sends a destructive request. Requires `force`, since the official `nats` CLI would ask for confirmation here.
     pub async fn remove(&self, subject: &str, force: bool) -> Result<()> {
         if !force {
             bail!("nothing is removed without --force");

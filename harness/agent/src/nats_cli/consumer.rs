@@ -132,8 +132,9 @@ impl ConsumerCommand {
     }
 }
 
-/// Fetches the consumer's next message. The request uses a separate inbox: the message arrives with its original
-/// subject, so on a shared inbox it could not be told from other replies.
+/// Fetches the consumer's next message, prints it and acknowledges it. The request needs its own inbox. The message
+/// arrives under the subject to which it was published, so on the client's shared inbox it could not be matched to this
+/// request.
 async fn take_next(api: &Api, stream: &str, consumer: &str) -> Result<()> {
     let request = async_nats::Request::new().inbox(api.client.new_inbox()).timeout(Some(api.timeout));
     let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");

@@ -1,5 +1,6 @@
-//! The servers and credentials that `nats` uses: from its options, then the environment, then a context. Contexts are
-//! the files `nats/context/NAME.json` in the user's configuration directory, which the NATS chart mounts.
+//! Finds the servers and credentials that `nats` uses. Options take precedence over environment variables, and those
+//! over a *context*. A context is a file `nats/context/NAME.json` in the user's configuration directory. The NATS Helm
+//! chart mounts such files.
 
 use std::fs;
 use std::path::PathBuf;
@@ -114,7 +115,7 @@ fn credentials_in(url: &str) -> Connection {
     Connection { user: Some(user.to_owned()), password, ..Connection::default() }
 }
 
-/// The directory `nats` in the configuration of a user.
+/// The directory that holds the user's contexts, by default `~/.config/nats`.
 pub(super) struct Contexts(PathBuf);
 
 impl Contexts {

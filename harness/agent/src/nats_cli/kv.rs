@@ -79,7 +79,8 @@ impl KvCommand {
             Self::Create { bucket, key, value } => {
                 let mut headers = HeaderMap::new();
                 headers.insert(NATS_EXPECTED_LAST_SUBJECT_SEQUENCE, "0");
-                // A deleted key still has its deletion marker, so the expected sequence of 0 would be rejected.
+                // The header makes the server accept the write only if the key has no message yet. A deleted key still
+                // has a message, its deletion marker, so leave the header out for such a key.
                 let was_removed = matches!(read(api, &bucket, &key).await, Ok(None));
                 write(api, &bucket, &key, (!was_removed).then_some(headers), given_or_read(value)?).await
             }
@@ -109,7 +110,7 @@ async fn write(api: &Api, bucket: &str, key: &str, headers: Option<HeaderMap>, v
     accepted(&api.request(&format!("$KV.{bucket}.{key}"), headers, value).await?.payload).map(drop)
 }
 
-/// `None` if the key was deleted.
+/// Returns the value of a key, or `None` if the key was deleted.
 async fn read(api: &Api, bucket: &str, key: &str) -> Result<Option<String>> {
     let last = json!({"last_by_subj": format!("$KV.{bucket}.{key}")});
     let (headers, value) = api.stored(&format!("KV_{bucket}"), last).await?;

@@ -142,7 +142,7 @@ impl Incoming {
     }
 }
 
-/// An argument, or else standard input.
+/// Returns the argument if it was given. Otherwise reads standard input.
 pub(super) fn given_or_read(argument: Option<String>) -> Result<Vec<u8>> {
     let Some(argument) = argument else {
         let mut read = Vec::new();

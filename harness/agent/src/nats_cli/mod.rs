@@ -1,5 +1,6 @@
-//! `agent nats`: the `nats` commands that deployments' jobs, hooks and tests use, with the same command, option and
-//! environment variable names. Embedded clusters provide it in the image `natsio/nats-box`.
+//! `agent nats`: a reimplementation of the parts of the `nats` CLI that Jobs, hooks and tests of deployments use.
+//! Commands, options and environment variables have the same names as in the real CLI. Embedded clusters provide it in
+//! the image `natsio/nats-box`.
 //!
 //! - `context`: which servers are used, and with which credentials
 //! - `messages`: `pub`, `sub`, `request`, `reply`
@@ -12,9 +13,9 @@
 //! benchmarks and the system account's commands are not implemented.
 //!
 //! A backup is a directory with `backup.json` and `stream.tar.s2`. The first holds the `config` and `state` of the
-//! server's snapshot response; other fields are ignored. The second is the server's own archive, byte for byte, so
-//! either program can restore the other's backups. Tests and scenarios check this against real servers (2.9), but not
-//! against the real command, which is not available to them.
+//! server's snapshot response; other fields are ignored. The second is the server's own archive, byte for byte, so this
+//! program and the real CLI can restore each other's backups. Tests and scenarios check this against real servers
+//! (2.9), but not against the real command, which is not available to them.
 //!
 //! Not implemented: checking the archive on the server before it is sent (`jsck`), a non-default chunk window, resuming
 //! an interrupted transfer, restoring under another name, into another cluster or with other tags, and the single-file
@@ -43,8 +44,8 @@ use serde_json::{Value, json};
 use crate::output;
 use api::{Api, refusal};
 
-/// The hint for an unimplemented command or option. It contains a shell's "command not found", so that Gauntlet reports
-/// the resulting failure as inconclusive.
+/// The hint for an unimplemented command or option. It contains the words "command not found" on purpose. Gauntlet
+/// looks for them in the output of a failed container, and then reports the failure as inconclusive.
 pub(crate) const SUBSET_HINT: &str = "option or command not found: on an embedded cluster `nats` supports only a \
     subset of its commands and options; `--cluster kind` runs the real one";
 

@@ -84,8 +84,8 @@ async fn send(client: &Client, deliver_subject: &str, path: &Path, timeout: Dura
 }
 
 /// Sends one chunk, and sends it again until the `timeout` while the reply is "no responders". That reply means that
-/// the chunk was not delivered. In a cluster, the client can learn `deliver_subject` before its server knows the
-/// subscription to that subject.
+/// the chunk was not delivered. This happens in a cluster if the server that the client is connected to has not yet
+/// learned of the subscription to `deliver_subject`.
 async fn send_chunk(client: &Client, deliver_subject: &str, chunk: &[u8], timeout: Duration) -> Result<()> {
     let until = Instant::now() + timeout;
     loop {

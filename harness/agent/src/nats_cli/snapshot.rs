@@ -1,4 +1,5 @@
-//! Saving a stream: the server sends it as a compressed archive, in chunks that are acknowledged one by one.
+//! Saves a stream to a directory. The server sends the stream as a compressed archive, in chunks that are acknowledged
+//! one by one.
 
 use std::fs::File;
 use std::io::Write;

@@ -1,6 +1,8 @@
-//! Crashes containers and keeps them down: their processes are killed, and the restarted ones are stopped with SIGSTOP
-//! until release. Killing them repeatedly would outlast the fault, since the kubelet's CrashLoopBackOff delays restarts
-//! by up to five minutes.
+//! Crashes containers and keeps them down. A container's processes are killed. When the kubelet restarts the container,
+//! its new processes are stopped with SIGSTOP until the container is *released*.
+//!
+//! Killing the container repeatedly would not work: CrashLoopBackOff delays restarts by up to five minutes, so the
+//! container would stay down long after the fault has ended.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -30,7 +32,7 @@ impl Crashes {
         Self { kept_down: BTreeMap::new(), newcomers: Newcomers::default(), last_scan: Instant::now(), file }
     }
 
-    /// Loads the persisted crashes, so that they can be released.
+    /// Loads the list of containers that an earlier instance of the agent kept down, so that they can be released.
     pub fn load_persisted(&mut self, proc: &Path) {
         let persisted =
             std::fs::read(&self.file).ok().and_then(|text| serde_json::from_slice::<Vec<Container>>(&text).ok());
@@ -73,7 +75,7 @@ impl Crashes {
         if self.kept_down.is_empty() {
             return;
         }
-        // A new process cannot have started before the previous scan.
+        // A process that this scan finds has started after the previous scan, which bounds how long it has run.
         let previous_scan = std::mem::replace(&mut self.last_scan, Instant::now());
         let found = self.newcomers.scan(proc);
         for process in found.into_iter().filter(|process| !process.is_stopped() && !process.is_dead()) {
@@ -96,13 +98,13 @@ impl Crashes {
         }
     }
 
-    /// Releases a container. Returns how long its replacement may have run while it was kept down, or `None` if it was
-    /// not kept down.
+    /// Lets a crashed container run again. Returns an upper bound on how long the restarted container ran before it was
+    /// stopped, or `None` if the container was not kept down.
     ///
     /// # Errors
     /// SIGCONT cannot be sent to a process. The container stays down.
     pub fn release(&mut self, proc: &Path, container: &Container) -> Result<Option<Duration>> {
-        // A process that is first found now may have run since the last scan.
+        // Scan once more, so that the result includes a process that has been running since the last scan.
         self.stop_new_processes(proc);
         let Some(ran_for) = self.kept_down.get(container).copied() else { return Ok(None) };
         container_processes(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;

@@ -34,7 +34,8 @@ use crash::Crashes;
 use pause::Pauses;
 use traffic::Faults;
 
-/// Interval between scans for new processes in crashed containers: shorter than a program's startup time.
+/// The interval between scans for new processes in crashed containers. It is shorter than a program's startup, so that
+/// a restarted program is stopped before it serves requests.
 const SCAN_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Subcommand)]
@@ -116,7 +117,7 @@ async fn serve(args: ServeArgs) -> Result<()> {
             accepted = listener.accept() => {
                 let stream = match accepted {
                     Ok((stream, _)) => stream,
-                    // Faults must not outlive the agent.
+                    // Leave the loop instead of returning, so that all faults are healed below.
                     Err(error) => break Err(error).context("cannot accept connections"),
                 };
                 let node = node.clone();
@@ -133,7 +134,8 @@ async fn serve(args: ServeArgs) -> Result<()> {
     served
 }
 
-/// A line that the agent receives. Requests about single processes are the same as for embedded nodes.
+/// A request to the node agent, sent as one line of JSON. `Process` requests, such as a pause, have the same format as
+/// on the nodes of an embedded cluster.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum AgentRequest {
@@ -204,7 +206,7 @@ impl Node {
             Err(error) => Response::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
                 *self.renewed_at.lock() = Instant::now();
-                // Signals, namespaces, nft and connection attempts all block.
+                // Handling a request may block, for example to run `nft` or to try a connection.
                 let done = tokio::task::spawn_blocking(move || self.handle(request))
                     .await
                     .context("the request handler panicked")?;

@@ -32,14 +32,14 @@ pub fn find_for_pod(proc: &Path, pod: &str) -> Result<Network> {
     opened.map(|file| Network(Arc::new(file))).ok_or_else(|| anyhow!("no process of pod {pod} is on this node"))
 }
 
-/// The networks of all containers.
+/// Returns the network namespaces of all containers on this node, without duplicates.
 pub fn all(proc: &Path) -> Vec<Network> {
     let files = processes::all(proc).into_iter().filter_map(|process| open(proc, process.pid).ok());
     let by_inode = files.filter_map(|file| Some((file.metadata().ok()?.ino(), file)));
     by_inode.collect::<BTreeMap<_, _>>().into_values().map(|file| Network(Arc::new(file))).collect()
 }
 
-/// The rules and routes of the node's own network.
+/// Returns the nftables rules and the routes of the node's own network namespace, as text.
 ///
 /// # Errors
 /// The namespace cannot be opened, or `nft` fails.
@@ -59,7 +59,7 @@ fn open(proc: &Path, pid: i32) -> std::io::Result<File> {
 }
 
 impl Network {
-    /// Runs `nft` with this text, and returns what it prints.
+    /// Runs `nft` in this namespace with `text` as its standard input, and returns what it prints.
     ///
     /// # Errors
     /// `nft` cannot be run, or fails.
@@ -80,7 +80,7 @@ impl Network {
         })
     }
 
-    /// Tries a connection.
+    /// Tries to open a TCP connection from inside this namespace.
     ///
     /// # Errors
     /// The attempt failed for a reason other than a refusal or a timeout.
@@ -96,7 +96,7 @@ impl Network {
         })
     }
 
-    /// Runs `work` on a new thread that enters the namespace. Child processes inherit it.
+    /// Runs `work` on a new thread that enters the namespace. Processes that `work` starts inherit the namespace.
     fn within<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
         let namespace = self.0.clone();
         let entered = std::thread::spawn(move || {

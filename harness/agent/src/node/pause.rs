@@ -18,7 +18,7 @@ pub struct Pauses {
 }
 
 impl Pauses {
-    /// Begins with the pauses that an earlier instance has left in the file.
+    /// Loads the faults that an earlier instance of the agent has left in `file`, if any.
     pub fn new(file: PathBuf) -> Self {
         let persisted = std::fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok());
         Self { paused: persisted.unwrap_or_default(), file }
@@ -36,7 +36,8 @@ impl Pauses {
         if heals && !self.paused.contains(&key) {
             return Ok(Response::NotInEffect);
         }
-        // Only the actions that inject a fault differ from their `undo()`. Persist the fault before it takes effect.
+        // `undo()` returns a different action only for an action that injects a fault. Persist such a fault before it
+        // takes effect.
         if action != action.undo() && self.paused.insert(key.clone()) {
             self.persist()?;
         }

@@ -1,7 +1,8 @@
 //! Maps a node's processes to containers.
 //!
-//! Cgroup names depend on the container runtime. With every runtime, the kubelet mounts a termination log into each
-//! container from `…/pods/UID/containers/NAME/…`, which shows in a process's `mountinfo`.
+//! Cgroup names cannot be used for this, because they depend on the container runtime. Instead, this module reads a
+//! process's `mountinfo`. With every runtime, the kubelet mounts a termination log into each container from
+//! `…/pods/UID/containers/NAME/…`, and that path names the pod and the container.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -15,8 +16,8 @@ use nix::sys::signal::Signal;
 pub struct Process {
     pub pid: i32,
     pub container: Container,
-    /// The state from `/proc/PID/stat`: `T` is stopped, `Z` is a zombie. A process with a pending SIGSTOP that waits
-    /// for a child after `vfork` is also reported as `T`, since it cannot run either.
+    /// The state from `/proc/PID/stat`: `T` is stopped, `Z` is a zombie. A process in state `D` with a pending SIGSTOP
+    /// is also reported as `T`, since it cannot run either. That happens while it waits for a child after `vfork`.
     pub state: char,
 }
 
@@ -37,19 +38,20 @@ pub fn all(proc: &Path) -> Vec<Process> {
     owner.filter_map(of_container).collect()
 }
 
-/// How long a new process may take to enter its container.
+/// How long a new process that belongs to no container is inspected again, in case it still enters one.
 const ENTERS_CONTAINER_WITHIN: Duration = Duration::from_secs(10);
 
 /// Finds new container processes cheaply, by never inspecting a process again once it is classified. On a node with
 /// many processes and mounts, a full scan takes longer than a program's startup.
 #[derive(Default)]
 pub struct Newcomers {
-    /// When each existing process was first seen. `None` once it is classified.
+    /// Maps each PID to the time at which it was first seen. The value becomes `None` once the process is classified.
     first_seen: HashMap<i32, Option<Instant>>,
 }
 
 impl Newcomers {
-    /// Marks all existing processes that were not seen yet as known.
+    /// Makes later scans ignore the processes that exist now. Processes that a scan has seen, but not yet classified,
+    /// are still watched.
     pub fn mark_known(&mut self, proc: &Path) {
         for pid in pids(proc) {
             self.first_seen.entry(pid).or_insert(None);
@@ -94,7 +96,8 @@ enum Owner {
     Node,
 }
 
-/// `None` if the process has exited.
+/// Finds out whether a process belongs to a container, the container runtime or the node. Returns `None` if the process
+/// has exited.
 fn owner(proc: &Path, pid: i32) -> Option<Owner> {
     let directory = proc.join(pid.to_string());
     let (name, state) = name_and_state(&std::fs::read_to_string(directory.join("stat")).ok()?)?;
@@ -121,7 +124,8 @@ pub fn is_first_of_its_container(proc: &Path, pid: i32) -> bool {
     status.is_ok_and(|status| is_first_in_its_namespace(&status))
 }
 
-/// `NSpid:` lists a process's PIDs, with the innermost namespace last.
+/// Whether a process has PID 1 in its own PID namespace. The line `NSpid:` of its `status` lists its PID in each
+/// namespace, with the innermost last.
 fn is_first_in_its_namespace(status: &str) -> bool {
     let numbers = status.lines().find_map(|line| line.strip_prefix("NSpid:"));
     numbers.is_some_and(|numbers| numbers.split_whitespace().next_back() == Some("1"))
@@ -140,9 +144,9 @@ fn name_and_state(stat: &str) -> Option<(String, char)> {
     Some((name.to_owned(), after.trim_start().chars().next()?))
 }
 
-/// The container whose termination log is mounted here.
+/// Returns the container whose termination log appears in this `mountinfo`.
 fn container_of(mountinfo: &str) -> Option<Container> {
-    // ID PARENT MAJOR:MINOR ROOT MOUNTPOINT …
+    // Each line has the fields ID PARENT MAJOR:MINOR ROOT MOUNTPOINT …
     let roots = mountinfo.lines().filter_map(|line| line.split(' ').nth(3));
     roots.filter_map(container_in).next()
 }
@@ -168,7 +172,7 @@ mod tests {
         let expected = Some(Container { pod: "uid-1".into(), container: "redis".into() });
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
         assert_eq!(of("/docker/volumes/v/_data/lib/kubelet/pods/uid-1/containers/redis/0a1b"), expected);
-        // The kubelet's own mount of the pod directories, a volume, and other directories.
+        // These are not termination logs: the kubelet's pod directory, a volume, and other directories.
         assert_eq!(of("/var/lib/kubelet/pods"), None);
         assert_eq!(of("/var/lib/kubelet/pods/uid-1/volumes/kubernetes.io~empty-dir/data"), None);
         assert_eq!(of("/pods/uid-1/containers/redis"), None);
@@ -197,7 +201,7 @@ mod tests {
         shows(2, "containerd-shim", "/");
         shows(3, "runc:[2:INIT]", redis);
         assert_eq!(seen(&mut newcomers), none, "none runs its program yet");
-        // Crashing another container must not mark pending processes as known.
+        // Crashing another container calls `mark_known` again. That must not hide the unclassified processes 2 and 3.
         newcomers.mark_known(proc.path());
         shows(2, "sh", redis);
         shows(3, "redis-server", redis);

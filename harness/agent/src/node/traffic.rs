@@ -13,7 +13,7 @@ use gauntlet_core::node_agent::{Direction, Response, Rule};
 
 use super::netns::{self, Network};
 
-/// The faults in effect, each with the network namespaces of its pods.
+/// The network faults in effect, by id, each with the network namespaces of the pods that it affects.
 pub struct Faults {
     /// Name prefix of all tables of the run.
     prefix: String,
@@ -34,7 +34,7 @@ impl Faults {
     }
 
     /// # Errors
-    /// Lists the pods in which the rules could not be applied. They are in effect in the others.
+    /// The rules could not be applied in some pods, which the error lists. The rules are in effect in the other pods.
     pub fn put(&mut self, proc: &Path, id: &str, rules: Vec<Rule>) -> Result<()> {
         let table = self.table(id)?;
         let networks_by_pod = self.by_id.entry(id.to_owned()).or_default();
@@ -64,7 +64,7 @@ impl Faults {
     /// Removes a fault. Returns whether it existed.
     ///
     /// # Errors
-    /// Lists the pods from which it could not be removed. These stay registered.
+    /// The fault could not be removed from some pods, which the error lists. A later call tries those pods again.
     pub fn remove(&mut self, id: &str) -> Result<bool> {
         let table = self.table(id)?;
         let Some(pods) = self.by_id.remove(id) else { return Ok(false) };
@@ -95,7 +95,7 @@ impl Faults {
     }
 
     /// # Errors
-    /// There is no such fault here.
+    /// This node has no fault with this id, or its counters cannot be read.
     pub fn count(&self, id: &str) -> Result<Response> {
         let pods = self.by_id.get(id).with_context(|| format!("there is no fault {id} here"))?;
         let table = self.table(id)?;
@@ -110,10 +110,11 @@ impl Faults {
         Ok(Response::Packets { seen, dropped })
     }
 
-    /// Removes every table of the run from every container's network.
+    /// Removes the run's nftables tables from the network namespaces of all containers, including tables that an
+    /// earlier instance of the agent has left.
     ///
     /// # Errors
-    /// The first removal that failed. The remaining namespaces are still processed.
+    /// A removal failed. All namespaces are still processed, and the first error is returned.
     pub fn remove_left(&self, proc: &Path) -> Result<()> {
         let mut result = Ok(());
         for network in netns::all(proc) {

@@ -13,7 +13,8 @@ use rustls::sign::CertifiedKey;
 
 pub struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
-    /// The addresses to certify for a client that connects by IP address, and so sends no server name.
+    /// The IP addresses to put into the certificate if a client sends no server name, as when it connects by IP
+    /// address.
     addresses: Vec<String>,
 }
 

@@ -1,9 +1,9 @@
-//! A proxy that lets an S3 server answer for any endpoint, with or without TLS. A bucket is created when a request
-//! first names it. The proxy itself stores nothing.
+//! A proxy in front of a test S3 server, which lets that server stand in for any S3 endpoint that a deployment uses,
+//! with or without TLS. A bucket is created when a request first names it. The proxy itself stores nothing.
 //!
-//! - `authority`: certificates
-//! - `signature`: whether a request is signed with keys of the deployment
-//! - `translation`: the forms of requests
+//! - `authority`: issues a certificate for each host name
+//! - `signature`: checks that a request is signed with keys from the deployment's Secrets
+//! - `translation`: converts requests into the style that the server accepts
 
 mod authority;
 mod signature;
@@ -68,8 +68,8 @@ struct Gateway {
     refusal: Mutex<Option<Refusal>>,
 }
 
-/// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last request
-/// that was refused since `/_refusal` was last read.
+/// Serves until SIGTERM. `GET /_authority` returns the CA certificate that clients have to trust. `GET /_refusal`
+/// returns the S3 error code of the last refused request, and clears it.
 pub async fn run(args: GatewayArgs) -> Result<()> {
     let authority =
         Authority::new(args.hosts.iter().filter(|host| host.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;

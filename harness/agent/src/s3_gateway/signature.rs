@@ -35,7 +35,7 @@ pub struct Signed<'a> {
 
 impl Signed<'_> {
     /// # Errors
-    /// The request is not signed with two of the `keys`.
+    /// The request is not signed, or its access key ID or its secret key is not among the `keys`.
     pub fn verify(&self, keys: &[String]) -> Result<(), Refusal> {
         let (id, is_signature_valid) = match self.field("Credential") {
             Some(credential) => {
@@ -89,7 +89,8 @@ impl Signed<'_> {
         forms.map(|(target, payload)| format!("{method}\n{target}\n{headers}\n{names}\n{payload}")).collect()
     }
 
-    /// AWS documentation, "Signing and authenticating REST requests (AWS signature version 2)".
+    /// Whether one of the `keys` produces this version 2 signature. See the AWS documentation, "Signing and
+    /// authenticating REST requests (AWS signature version 2)".
     fn has_version_2(&self, signature: &str, keys: &[String]) -> bool {
         let mut names: Vec<&str> = self.head.headers.keys().map(http::HeaderName::as_str).collect();
         names.retain(|name| name.starts_with("x-amz-"));
@@ -113,7 +114,8 @@ impl Signed<'_> {
         })
     }
 
-    /// A part of a signature of version 4, from the header or from a presigned URL.
+    /// Returns a field of a version 4 signature, such as `Credential`, from the `Authorization` header or from the
+    /// query of a presigned URL.
     fn field(&self, name: &str) -> Option<String> {
         let header = self.header("authorization");
         let in_header = header.split([' ', ',']).find_map(|part| part.strip_prefix(name)?.strip_prefix('='));

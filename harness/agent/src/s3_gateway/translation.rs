@@ -2,8 +2,8 @@
 
 use embedded_traffic::diversion::subdomain;
 
-/// Subresources for the settings of buckets and objects. The server does not support them, and would store such a
-/// request's body as the object's content.
+/// The query parameters that address a setting of a bucket or an object, as in `PUT /bucket/key?acl`. The server does
+/// not support them, and would store such a request's body as the object's content.
 const SETTINGS: [&str; 10] = [
     "acl",
     "cors",

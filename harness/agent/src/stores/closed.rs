@@ -14,8 +14,8 @@ const CLOSING: [ErrorKind; 5] = [
     ErrorKind::UnexpectedEof,
 ];
 
-/// Returns the output for the command `describe`: the server's description, or `{"closed": ERROR}` if the connection
-/// ended without an answer.
+/// Passes on the result of `agent store PROTOCOL describe`, but turns a connection that was refused or closed without
+/// an answer into the output `{"closed": ERROR}`.
 pub(super) fn or_closed(described: Result<Value>) -> Result<Value> {
     match described {
         Err(error) if error.chain().any(is_closed) => Ok(json!({"closed": format!("{error:#}")})),

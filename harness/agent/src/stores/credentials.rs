@@ -1,5 +1,5 @@
-//! The credentials that the harness has found for this client. They take precedence over the variables of each
-//! protocol.
+//! The credentials that the harness has found for this client. They take precedence over a protocol's own environment
+//! variables, such as `PGPASSWORD`.
 
 use anyhow::{Context, Result};
 use gauntlet_core::credentials::{ClientCredentials, Credentials, VARIABLE};
@@ -11,10 +11,10 @@ use crate::tls::{TlsFiles, unverified};
 /// Reads the credentials from the environment variables that `get` returns.
 ///
 /// # Errors
-/// The variable with the credentials is invalid.
+/// `GAUNTLET_CREDENTIALS` is invalid.
 pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<ClientCredentials> {
     let Some(text) = get(VARIABLE) else { return Ok(ClientCredentials::default()) };
-    // The parser's error may quote a secret.
+    // Discard the parser's error, since it may quote a secret.
     serde_json::from_str(&text).ok().with_context(|| format!("{VARIABLE} is invalid"))
 }
 
@@ -26,7 +26,8 @@ pub fn client() -> Result<Credentials> {
     Ok(from_env(env)?.client)
 }
 
-/// Prepends a prefix to the name of a key or a subject, if the credentials allow writes only under that prefix.
+/// Returns the name of a key or a subject that this client may write to. If the credentials allow writes only under a
+/// prefix such as `app:`, that prefix is prepended to `name`.
 ///
 /// # Errors
 /// As [`from_env`].

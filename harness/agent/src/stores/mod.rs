@@ -1,10 +1,11 @@
 //! The clients of stores, a directory for each protocol.
 //!
-//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`,
-//! `dump`, `wipe` and `probe` work on the *test dataset*: known data with which the backup scenarios check a restore.
-//! Each rewrite of the dataset is a numbered *cycle*. Servers and credentials come from the variables that the store's
-//! own clients use, or from [`credentials`]. `inventory` lists the application's own data. `seed` and `contents` are
-//! `fill` and `dump` for a backup whose scope the contract does not declare.
+//! Each protocol has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
+//! `fill`, `dump`, `wipe` and `probe` work on the *test dataset*: known data with which the backup scenarios check a
+//! restore. Each rewrite of the dataset is a numbered *cycle*. Servers and credentials come from the variables that the
+//! store's own clients use, or from [`credentials`]. `inventory` lists the application's own data. `seed` and
+//! `contents` replace `fill` and `dump` if the contract does not say which data a backup covers: they write and read
+//! the dataset wherever the backup might look, such as in every database.
 
 mod closed;
 pub mod credentials;
@@ -31,7 +32,8 @@ pub struct InventoryArgs {
 }
 
 /// Declares the protocols. Each protocol's module has a `CredentialsTrial`, a `Command` and a function that runs the
-/// command. The protocol's row says how its client is created.
+/// command. Each entry of the macro call gives the name of the subcommand, the module, and the function that creates
+/// the client.
 macro_rules! protocols {
     ($($variant:ident: $module:ident => $client:expr,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];

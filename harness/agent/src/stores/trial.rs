@@ -18,13 +18,14 @@ pub const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 /// The timeout of a whole attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// No attempt begins after this time.
+/// No new attempt begins once the search for credentials has taken this long.
 const SEARCH_TIME_LIMIT: Duration = Duration::from_secs(40);
 
 /// How one protocol tries credentials.
 #[async_trait]
 pub trait Trial: Sync {
-    /// Tries one set of credentials, without changing the server's data. The first of `prefixes` is the empty prefix.
+    /// Tries one set of credentials, without changing the server's data. `prefixes` are the prefixes of keys or
+    /// subjects under which to test write access. The first of them is empty.
     async fn attempt(
         &self,
         server: SocketAddr,
@@ -32,8 +33,8 @@ pub trait Trial: Sync {
         prefixes: &[String],
     ) -> Result<Rights, Refusal>;
 
-    /// Whether servers normally greet a client before the TLS handshake, but can be configured to do the handshake
-    /// first.
+    /// Whether to also try a TLS handshake before the server's greeting. A NATS server, for example, normally greets
+    /// the client in plaintext first, but can be configured to begin with the handshake.
     fn may_shake_hands_first(&self) -> bool {
         false
     }
@@ -41,7 +42,7 @@ pub trait Trial: Sync {
 
 /// The rights that a server grants to a set of credentials that it has accepted.
 pub struct Rights {
-    /// The credentials, with the key prefix that they need.
+    /// The credentials. If they may write only under a key prefix, their field `prefix` is set to it.
     pub credentials: Credentials,
     /// The extent to which the credentials may write, or why they may not.
     pub writes: Result<Extent>,
@@ -51,13 +52,13 @@ pub struct Rights {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
-    /// The credentials have only some of the privileges, so others may be better.
+    /// The credentials have only some of the privileges, so the search goes on for better ones.
     Partly,
     Fully,
 }
 
 impl Rights {
-    /// The rights on a server that lets every user query its status.
+    /// Builds the rights for a protocol in which every user may query the server's status.
     pub fn new(credentials: Credentials, writes: Result<()>) -> Self {
         Self { credentials, writes: writes.map(|()| Extent::Fully), asks: Ok(Extent::Fully) }
     }
@@ -127,8 +128,8 @@ fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
     all
 }
 
-/// Picks the *client*, which is the first set of credentials with the most write access, and the *observer*, which is
-/// the first set with the most access to the server's status.
+/// Picks two sets of credentials: the *client* has the most write access, and the *observer* has the most access to the
+/// server's status. In a tie, the set that was tried first wins.
 fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
     let client = accepted.iter().rev().max_by_key(|rights| rights.writes.as_ref().ok().copied())?;
     let observer = accepted.iter().rev().max_by_key(|rights| rights.asks.as_ref().ok().copied())?;

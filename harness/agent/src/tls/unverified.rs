@@ -1,5 +1,5 @@
-//! TLS to a server whose certificate is not verified. Certificates are not even parsed: servers accept X.509 version 1
-//! certificates, which rustls would refuse.
+//! TLS to a server whose certificate is not verified. Certificates are not even parsed, because a store may use X.509
+//! version 1 certificates, which rustls would refuse.
 
 use std::sync::Arc;
 

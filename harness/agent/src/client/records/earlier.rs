@@ -1,5 +1,5 @@
-//! Keeps a sample of the records from a client's earlier sessions. A fault may damage only old data, for example if the
-//! application starts reusing ids.
+//! Keeps a sample of the records from a client's earlier sessions. The sample is needed because a fault may damage old
+//! records and spare new ones, for example if it makes the application reuse ids.
 //!
 //! A session checks only those sampled records that are still intact when the session begins.
 
@@ -12,8 +12,8 @@ use super::record::{Record, any_of};
 use super::{CONCURRENCY, RecordsClient};
 use crate::client::api::ConnectionMode;
 
-/// Each session adds this many of its first records to the sample. The first records of the sample, up to this number,
-/// are never evicted.
+/// Each session adds its first records to the sample, up to this number. The same number of the oldest records in the
+/// sample are never evicted.
 const PER_SESSION: usize = 8;
 const MAX_RECORDS: usize = 32;
 
@@ -21,7 +21,7 @@ const MAX_RECORDS: usize = 32;
 #[derive(Clone, Default)]
 pub struct EarlierRecords(Arc<Mutex<Vec<Record>>>);
 
-/// The part of the sample that was intact when a session began, and the time of that check.
+/// The sampled records that were intact when a session began. `seen_us` is the wall-clock time of that check.
 #[derive(Clone, Default)]
 pub(super) struct Inherited {
     pub records: Vec<Record>,

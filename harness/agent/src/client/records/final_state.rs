@@ -1,4 +1,5 @@
-//! Reads every record once more after the last write, and then fetches the API's list of records.
+//! Reads every record once more after the last write. Then counts how often each record occurs in the response to the
+//! contract's `list` request.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -42,13 +43,13 @@ struct Pending {
     is_acknowledged: bool,
     /// The result of the last answered read. `Some(None)` means that the record was missing.
     found: Option<Option<String>>,
-    /// The first answer, if it did not have the acknowledged value.
+    /// The result of the first answered read, kept only if it was not the acknowledged value.
     missed: Option<Option<String>>,
 }
 
 impl Pending {
-    /// Returns the record that a write `attempt` requires to be read back. These are the records of acknowledged
-    /// writes, and of refused writes if the client chose the id.
+    /// Returns the record of a write `attempt` if it has to be read back. An acknowledged write is always read back. A
+    /// refused write is read back only if the client chose the id, since its id is unknown otherwise.
     fn from_attempt(attempt: &Attempt, server_chooses_ids: bool) -> Option<Self> {
         let Operation::WriteRecord { id, value } = &attempt.op else { return None };
         let id = match (&attempt.reply, attempt.outcome) {
@@ -70,10 +71,10 @@ impl Pending {
 
 impl RecordsClient {
     /// # Errors
-    /// Not everything could be read; the history then holds a failed dump.
+    /// Some records, or the list, could not be read. The failure is also recorded in the history.
     pub(super) async fn read_final_state(&self, recorder: &Recorder) -> Result<()> {
         let mut history = recorder.history().context("the history cannot be read")?;
-        // To a client whose session has ended, records may look as if they did not exist. So log in again first.
+        // If the login has expired, the API may report existing records as missing. So log in again first.
         self.api.log_in().await;
         let server_chooses_ids =
             self.config.write.id.is_some() || self.program.as_ref().is_some_and(Program::chooses_keys);
@@ -95,7 +96,8 @@ impl RecordsClient {
                 .map(|pending| pending.record.clone()),
         );
         for Pending { record, found, missed, .. } in all {
-            // Record the first miss even if a retry found the record, since another pod may have answered the retry.
+            // If the first read did not return the written value, record that read even though a retry did return it.
+            // The retry may have reached another pod.
             if let Some(missed) = missed.filter(|missed| Some(missed) != found.as_ref()) {
                 let operation = Operation::ReadRecord { value: record.value.clone() };
                 let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
@@ -115,8 +117,8 @@ impl RecordsClient {
         self.count_listed(recorder, &history.attempts).await
     }
 
-    /// Reads the records repeatedly, until each has been read and each acknowledged record has its value, or until
-    /// nothing has changed for long enough. Returns the last error.
+    /// Reads the records repeatedly, until each read has been answered and each acknowledged record has the value that
+    /// was written. Gives up if it makes no progress for too long. Returns the last error.
     async fn read_all(&self, all: &mut [Pending]) -> String {
         let mut last_change = Instant::now();
         let mut last_error = "no response".to_owned();
@@ -151,8 +153,9 @@ impl RecordsClient {
         }
     }
 
-    /// Reads shared records until their final state has settled. The checker says which are unsettled, and later
-    /// reports those that could not be read.
+    /// Reads the shared records, which several workers have updated or deleted, until each shows its acknowledged
+    /// changes. Gives up if it makes no progress for too long. A record that cannot be read is not an error here,
+    /// because the checker of the history reports it.
     async fn settle_shared(&self, recorder: &Recorder, history: &mut History) -> Result<()> {
         let mut last_change = Instant::now();
         let mut unsettled_records = unsettled(history);
@@ -208,7 +211,7 @@ impl RecordsClient {
     }
 
     /// Fetches the list of records. A list with pages is fetched again until two consecutive results agree, because a
-    /// write that timed out may still be stored, and can shift a record to the next page meanwhile.
+    /// write that timed out may be stored while the pages are being read, and push a record from one page to the next.
     async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
         let never_cancelled = CancellationToken::new();
         let list = || retry_during_startup(self.verify_timeout * 4, &never_cancelled, || self.list(records));
@@ -241,8 +244,9 @@ impl RecordsClient {
                 answered => answered?,
             };
             listed.last = self.api.failure(list, &values, &response, "").message();
-            // Stop at a page without new values, because some APIs repeat the last page forever. Before the first value
-            // is found, stop only at a repeated page: the first pages may contain only the application's own data.
+            // Stop at a page without new values, because some APIs repeat the last page forever. But while no value has
+            // been found yet, stop only if a page equals the previous one, since the first pages may contain only the
+            // application's own data.
             let has_new = values_in(&response.body).any(|value| !listed.mentions.contains_key(value));
             if !has_new && (!listed.mentions.is_empty() || previous.as_ref() == Some(&response.body)) {
                 break;

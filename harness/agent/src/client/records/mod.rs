@@ -1,11 +1,11 @@
 //! The records client writes *records*, each with a unique value, through an HTTP API at a steady rate. It reads each
 //! record back over a new connection, and also reads older records. At the end, it reads all records again.
 //!
-//! - `record`: values, ids, and what a response says of a record (pure)
+//! - `record`: generates values and ids, and finds a record in a response
 //! - `program`: a user's own client, which takes the place of the HTTP API
 //! - `shared`: records that several workers update and delete at once
-//! - `trial`: tries the templates before the first operation
-//! - `final_state`: the last reads, and the list
+//! - `trial`: checks that the contract's request templates work, before the load starts
+//! - `final_state`: reads and lists all records at the end
 //! - `earlier`: a sample of the records of earlier sessions
 
 mod earlier;
@@ -40,11 +40,11 @@ use record::{Record, any_of};
 /// The number of records that are read back concurrently.
 const CONCURRENCY: usize = 4;
 
-/// A *turn* is one iteration of the request loop. At most this many turns may wait for a response. Further turns are
-/// skipped.
+/// The limit on *turns* that wait for a response. A turn writes one record and reads it back, and turns start at a
+/// steady rate. While the limit is reached, no turn starts.
 const MAX_IN_FLIGHT: usize = 32;
 
-/// The process numbers that the three kinds of operations have in the history.
+/// The worker numbers under which the history lists writes, reads, and operations on shared records.
 const WRITER: u32 = 0;
 const READER: u32 = 1;
 const CHANGER: u32 = 2;
@@ -59,9 +59,10 @@ pub struct RecordsClient {
     config: RecordsConfig,
     visible_within: Duration,
     verify_timeout: Duration,
-    /// How often the list mentions the value of one record, as measured in the initial trial.
+    /// How many times one record's value occurs in the response to `list`, as measured at the start. For example, this
+    /// is 2 if the API returns the value both as a title and as a text.
     mentions: OnceLock<u32>,
-    /// Whether updating a deleted record fails instead of recreating it, as measured in the initial trial.
+    /// Whether updating a deleted record fails instead of recreating it, as measured at the start.
     update_needs_record: OnceLock<bool>,
     /// The records that must be visible to reads by now, and that are never updated or deleted.
     visible: Mutex<Vec<Record>>,
@@ -71,7 +72,7 @@ pub struct RecordsClient {
 }
 
 impl RecordsClient {
-    /// `command` is that of a user's own client, or empty.
+    /// `command` is the command line of a user's own client program. It is empty if the HTTP API is used.
     ///
     /// # Errors
     /// The configuration has no `records`, or a secret is missing.
@@ -101,7 +102,8 @@ impl RecordsClient {
         Ok(Record { id, value: record.value.clone() })
     }
 
-    /// Reads the record's value, or whatever is returned instead; `None` if the record is missing.
+    /// Returns the value that a read of the record finds, which may differ from the value that was written. Returns
+    /// `None` if the record is missing.
     async fn read(&self, record: &Record, mode: ConnectionMode) -> Result<Option<String>, Failure> {
         if let Some(program) = &self.program {
             return program.read(record).await;

@@ -1,7 +1,8 @@
-//! The user's own client: processes that get one request at a time on standard input, and respond on standard output.
+//! Runs a client program that the user has written. Each process of the program gets one request at a time on standard
+//! input, and responds on standard output.
 //!
-//! A process that exits, hangs or sends an invalid response shows a *defect* of the program. The session's history is
-//! then not checked.
+//! If a process exits, hangs or sends an invalid response, the program has a *defect*. The session's history is then
+//! not checked.
 
 use std::collections::VecDeque;
 use std::process::Stdio;
@@ -89,7 +90,8 @@ impl Program {
         }
     }
 
-    /// Returns the key under which the record is read.
+    /// Writes a record, and returns the key under which it can be read. That is the record's id, unless the program
+    /// responds with another key.
     pub async fn write(&self, record: &Record) -> Result<String, Failure> {
         let response =
             self.send(&self.writers, json!({"op": "write", "key": record.id, "value": record.value})).await?;
@@ -98,7 +100,7 @@ impl Program {
         Ok(key)
     }
 
-    /// The value under the record's key; `None` if it is missing.
+    /// Reads the value under the record's key. Returns `None` if there is no such key.
     pub async fn read(&self, record: &Record) -> Result<Option<String>, Failure> {
         let response = self.send(&self.readers, json!({"op": "read", "key": record.id})).await?;
         Ok(response.value.as_deref().map(excerpt))
@@ -219,14 +221,14 @@ impl Process {
 
     async fn last_lines(mut self) -> String {
         drop(self.child);
-        // A child of the process may keep the pipe open.
+        // Wait only briefly for the end of stderr, since a child of the process may keep the pipe open.
         let _ = timeout(EXIT_TIMEOUT, &mut self.log_reader).await;
         let lines = Vec::from(self.log.lock().clone());
         if lines.is_empty() { String::new() } else { format!("; its last lines:\n{}", lines.join("\n")) }
     }
 }
 
-/// `None` at the end of the output.
+/// Reads one line of at most [`LONGEST_LINE`] bytes. Returns `None` at the end of the output.
 async fn next_line(output: &mut BufReader<impl AsyncRead + Unpin>) -> Option<String> {
     let mut line = Vec::new();
     let length = output.take(LONGEST_LINE).read_until(b'\n', &mut line).await.ok()?;

@@ -1,11 +1,11 @@
-//! The values and ids of records, and how a record is found in a response. Pure, apart from random numbers.
+//! Generates the values and ids of records, and finds a record in a response. Does no I/O.
 
 use gauntlet_core::contract::request::{Part, Request, Response, Values};
 use uuid::Uuid;
 
 use crate::client::api;
 
-/// A value is this prefix and hexadecimal digits, which need no escaping in any format.
+/// A record's value consists of this prefix and [`DIGITS`] hexadecimal digits, so it needs no escaping in any format.
 const PREFIX: &str = "gauntlet-";
 const DIGITS: usize = 12;
 
@@ -22,7 +22,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// A record that no client has written.
+    /// Returns a record with a random id and a random value.
     pub fn new() -> Self {
         Self {
             id: Uuid::new_v4().to_string(),
@@ -30,7 +30,8 @@ impl Record {
         }
     }
 
-    /// The record's initial value and the values of its updates, which differ in the last digit.
+    /// Returns the *versions* of the record's value: first the initial value, then the values for updates to write.
+    /// They differ only in the last digit.
     pub fn versions(&self) -> impl Iterator<Item = String> {
         let mut stem = self.value.clone();
         let last = stem.pop();
@@ -49,7 +50,7 @@ impl Record {
     }
 
     /// A record that was never written. Its id has the same format as this record's, so that the API looks it up
-    /// instead of rejecting it as malformed.
+    /// instead of rejecting it as malformed. For example, `/notes/41` becomes `/notes/2100000000`.
     pub fn never_written(&self) -> Self {
         let start = self.id.trim_end_matches(|letter: char| letter.is_ascii_alphanumeric());
         let end = &self.id[start.len()..];
@@ -62,7 +63,8 @@ impl Record {
         Self { id, ..Self::new() }
     }
 
-    /// The record's value in a response, or whatever the response has instead; `None` if the record is missing.
+    /// Returns the record's value if the response contains it. Otherwise returns what the response has in its place,
+    /// such as the value of another record, or `None` if the record is missing.
     pub fn found_in(&self, read: &Request, response: &Response) -> Option<String> {
         let text = match &read.value {
             _ if read.is_missing(response.status) => return None,
@@ -82,7 +84,8 @@ pub fn any_of<T>(items: &[T]) -> Option<&T> {
     items.get((Uuid::new_v4().as_fields().0 as usize).checked_rem(items.len())?)
 }
 
-/// Another character of the same kind: a digit, a hexadecimal letter or another letter.
+/// Returns the next character of the same class, wrapping around. The classes are digits, hexadecimal letters and other
+/// letters, so a UUID stays a valid UUID.
 fn next(letter: char) -> char {
     match letter {
         '9' => '0',

@@ -2,7 +2,7 @@
 //!
 //! A *race* is one set of such concurrent changes. A shared record is created, waits in a pool, goes through one race,
 //! and is then only read. Reads before the race fill the application's caches. Reads after the race begin once the
-//! changes have to be visible.
+//! contract's `visibleWithin` has passed.
 
 use std::collections::VecDeque;
 
@@ -21,11 +21,12 @@ use crate::client::recorder::{Completion, Recorder};
 /// and one runs a race. The other turns read, so that every turn sends a request.
 const TURNS_PER_RACE: usize = 5;
 
-/// The number of records kept in reserve, so that races can go on while no new records can be created. In that case,
-/// the time between races doubles with each race, so that the reserve lasts as long as 256 normal races.
+/// The number of records kept in reserve, so that races can go on while no new records can be created. During such an
+/// outage, the pause between races doubles after each race. The reserve then lasts as long as 256 races would take at
+/// the normal rate.
 const RESERVE: usize = 10;
 
-/// The statuses with which a change is refused because of a concurrent one.
+/// The HTTP statuses with which an API refuses a change that conflicts with a concurrent change.
 const CONFLICTS: [u16; 2] = [409, 412];
 
 /// The concurrent changes of one record.
@@ -52,7 +53,7 @@ pub struct Pool {
     changed: Vec<Shared>,
     /// The number of races so far.
     races: usize,
-    /// How many turns were due to run a race since a record was last added.
+    /// The number of turns that were due to run a race since the last new record joined the pool.
     race_turns_since_add: usize,
 }
 
@@ -84,7 +85,8 @@ impl Pool {
         self.race_turns_since_add = 0;
     }
 
-    /// Called in each turn that is due to run a race. Returns whether the race should run, which uses up a record.
+    /// Called in each turn that is due to run a race. Returns whether the race should run. Each race uses up a record,
+    /// so while no new records arrive, races run at doubling intervals.
     fn may_race(&mut self) -> bool {
         let earlier = self.race_turns_since_add;
         self.race_turns_since_add += 1;
@@ -170,8 +172,9 @@ impl RecordsClient {
         let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
         let RaceShape { updates, deletes } = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
         let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
-        // A race with a delete has only one update, which finds either the initial value or a deleted record. If the
-        // API refuses to update deleted records, that update can only succeed by replacing the initial value.
+        // A race with a delete has only one update, so that update finds either the initial value or a deleted record.
+        // If the API refuses to update deleted records, a successful update must have found the initial value. It is
+        // therefore recorded as a conditional `Replace`.
         let needs_first_value = deletes && self.update_needs_record.get() == Some(&true);
         let step = |value| match needs_first_value || update.placeholders().iter().any(is_condition) {
             _ if self.config.update_appends => Step::Append { value },
@@ -182,7 +185,7 @@ impl RecordsClient {
         updates.chain(delete.filter(|_| deletes)).collect()
     }
 
-    /// Sends an update with its value, or a delete.
+    /// Sends a request that updates the record to `value`, or that deletes it if `value` is `None`.
     pub(super) async fn change(
         &self,
         request: &Request,
@@ -201,8 +204,8 @@ impl RecordsClient {
         }
     }
 
-    /// Maps the result of a change to its completion. A refusal counts as a correct answer if a concurrent change
-    /// explains it.
+    /// Maps the result of a change to its completion. If the change raced with another (`is_contested`), a conflict
+    /// counts as a success. So does "not found", if the race included a delete.
     fn completion(&self, sent: Result<(), Failure>, shared: &Shared, is_contested: bool) -> Completion {
         let Err(failure) = sent else { return Completion::ok(Reply::Committed) };
         match failure.status {
@@ -213,8 +216,8 @@ impl RecordsClient {
         }
     }
 
-    /// Reads the record and adds the read to the history. Returns the values that `read` saves, if the record was
-    /// found.
+    /// Reads the record and adds the read to the history. If the record was found, returns the values, such as an ETag,
+    /// that the contract's `read` request saves.
     async fn read_and_record(&self, recorder: &Recorder, shared: &Shared) -> Result<Option<Values>> {
         let number = self.begin(recorder, &shared.record, Step::Read)?;
         let (completion, saved) = match self.read_shared(shared).await {
@@ -225,8 +228,10 @@ impl RecordsClient {
     }
 
     /// Reads a shared record. Returns the versions of its value that the response contains, and the values that the
-    /// contract's `read` request saves. If the response contains no version, the text that it has instead is returned.
-    /// That text is left out if the record may have been deleted, since it may be a notice of the deletion.
+    /// contract's `read` request saves.
+    ///
+    /// If the response contains no version, whatever text it has instead is returned in place of the versions. That
+    /// text is left out if the record may have been deleted, since it may just say so.
     pub(super) async fn read_shared(&self, shared: &Shared) -> Result<(Vec<String>, Option<Values>), Failure> {
         let read = &self.config.read;
         let record_values = shared.record.values();
@@ -248,7 +253,7 @@ impl RecordsClient {
 mod tests {
     use super::*;
 
-    /// Simulates `rounds` cycles of turns, and returns those in which a race runs.
+    /// Simulates `rounds` cycles of turns, and returns the numbers of the cycles in which a race runs.
     fn races(pool: &mut Pool, rounds: usize, can_create: bool) -> Vec<usize> {
         let mut races = Vec::new();
         for turn in 0..rounds * TURNS_PER_RACE {

@@ -89,8 +89,8 @@ async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, S
     )
 }
 
-/// Runs the client with these `changes` to its request templates. `meanwhile` modifies the stored notes once ten notes
-/// have been written.
+/// Runs the client and checks its history. `changes` overrides some of the default request templates. `meanwhile`
+/// modifies the stored notes once ten notes have been written.
 async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report> {
     Ok(records::check(&history(changes, meanwhile, 40).await?, 20, false))
 }
@@ -99,7 +99,7 @@ async fn history(changes: Value, meanwhile: fn(&mut Notes), until: usize) -> any
     session(Default::default(), changes, meanwhile, until).await
 }
 
-/// Runs one session. The client stops once it has added the given number of notes.
+/// Runs one session. The client stops once it has added `until` notes.
 async fn session(
     (notes, earlier): (Shared, EarlierRecords),
     changes: Value,

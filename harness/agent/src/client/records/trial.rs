@@ -15,11 +15,11 @@ use super::shared::Shared;
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::lifecycle::retry_until_reached;
 
-/// Waits until a user's own client has written a record and answered a read. The read need not find the record: an
-/// acknowledged write that was not stored must fail a check later, not the setup.
+/// Waits until a user's own client has written a record and answered a read. The read need not find the record, because
+/// a lost write should later fail a check of the system, and not be reported as a setup error.
 ///
 /// # Errors
-/// The program has a defect, or no operation has succeeded `within` that time.
+/// The program has a defect, or no operation has succeeded `within` the time limit.
 pub(super) async fn try_program(program: &Program, within: Duration, running: &CancellationToken) -> Result<()> {
     let attempt = || async {
         let record = Record::new();
@@ -32,7 +32,7 @@ pub(super) async fn try_program(program: &Program, within: Duration, running: &C
 
 impl RecordsClient {
     /// # Errors
-    /// Names the template that does not work, with its request and the response.
+    /// A template does not work. The error names the template, and quotes the request and the response.
     pub(super) async fn try_templates(&self, within: Duration, running: &CancellationToken) -> Result<()> {
         let written = retry_during_startup(within, running, || async { self.write(&Record::new()).await }).await;
         let record = written.context("`write` does not work")?;
@@ -68,8 +68,8 @@ impl RecordsClient {
         failure.status.is_some_and(|status| self.config.read.is_missing(status))
     }
 
-    /// Tries a change on a new record. An acknowledged change without effect is not an error here: it is a defect of
-    /// the system, which the control period will report.
+    /// Writes a new record, and sends the update or delete `request` for it. Whether the change takes effect is not
+    /// checked here. A change without effect is a defect of the system, and the checks of the history report it.
     async fn try_change(&self, request: &Request) -> Result<Shared, Failure> {
         let mut shared = Shared::new(self.write(&Record::new()).await?);
         let value = shared.record.versions().nth(1);
@@ -88,8 +88,8 @@ impl RecordsClient {
         }
     }
 
-    /// Tries to read the record. A record that appears late is not an error here: it is the system's defect, which the
-    /// control period will report.
+    /// Reads the record until it is found. A record that appears late is not an error here. That is a defect of the
+    /// system, and the checks of the history report it.
     async fn try_read(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
         let read = &self.config.read;
         let values = record.values();

@@ -20,7 +20,7 @@ use crate::client::{Client, Workers};
 use crate::lifecycle;
 use crate::stores::etcd::link::{EtcdLink, Failure, KeyValue};
 
-/// Concurrent writes: one per worker.
+/// The number of workers that write new keys. Each has one write in flight at a time.
 const WORKERS: u32 = 2;
 
 pub struct EtcdClient {
@@ -84,18 +84,18 @@ impl Client for EtcdClient {
         Ok(())
     }
 
-    /// Each member's status and leader.
+    /// Returns each member's status, and which member it considers the leader.
     async fn peers(&self) -> Result<Value> {
         Ok(self.link.members().await)
     }
 }
 
-/// One sequential worker.
+/// A worker that writes one new key at a time, and reads it back.
 struct Writer {
     client: Arc<EtcdClient>,
     recorder: Arc<Recorder>,
     process: u32,
-    /// The member that this worker writes to. It reads from the next one.
+    /// The index of the member that this worker writes to. The worker reads from the member with the next index.
     member: usize,
 }
 

@@ -13,13 +13,14 @@ use crate::{lifecycle, output};
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Time for NetworkPolicies to admit a new pod, and for restored members to elect a leader.
+/// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet, and restored members
+/// need time to elect a leader.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Keys of each kind.
+/// The number of keys of each kind: written once, written several times, and deleted by the next cycle.
 const KEYS: u32 = 60;
 
-/// A temporary key for the write probe.
+/// The key that [`probe`] writes and deletes again.
 const PROBE: &str = "gauntlet-probe";
 
 pub async fn connect() -> Result<EtcdLink> {
@@ -28,7 +29,8 @@ pub async fn connect() -> Result<EtcdLink> {
     Ok(client)
 }
 
-/// Replaces the previous cycle's data with this cycle's.
+/// Writes the dataset, replacing the previous version. `cycle` is the number of the new version, and determines its
+/// values.
 pub async fn fill(cycle: u32) -> Result<()> {
     let client = connect().await?;
     client.delete(&format!("{OWN}of-cycle-")).await.context("keys of the previous cycle cannot be deleted")?;
@@ -65,7 +67,7 @@ pub async fn wipe() -> Result<()> {
     connect().await?.delete_everything().await.context("the keys cannot be deleted")
 }
 
-/// Whether a key can be written and deleted.
+/// Checks that a key can be written and deleted.
 pub async fn probe() -> Result<()> {
     let client = connect().await?;
     client.put_any(PROBE, b"probe").await?;

@@ -1,5 +1,5 @@
-//! The inventory of an etcd: its key spaces, which are groups of keys with a common prefix. Keys with a lease count as
-//! expiring.
+//! Lists the application's data in etcd by *key space*, which is a group of keys with a common prefix. Keys with a
+//! lease count as expiring.
 
 use anyhow::Result;
 use gauntlet_core::inventory::key_space::{self, KeySpaces, is_of_gauntlet};
@@ -13,7 +13,8 @@ use crate::stores::credentials;
 /// space.
 const MAX_LISTED_KEYS: usize = 20_000;
 
-/// Limits the number of requests. Without common prefixes, keys cannot be counted in groups, and all would be listed.
+/// The maximum number of pages to request. This limit matters if the keys have no common prefixes: they cannot be
+/// counted by key space then, and all of them would be listed.
 const MAX_PAGES: usize = 300;
 
 pub async fn read() -> Result<Inventory> {
@@ -50,8 +51,8 @@ fn kind(name: &Name) -> Kind {
     if name.has_lease { Kind::ExpiringKeys } else { Kind::Keys }
 }
 
-/// Counts the remaining keys in the key space of the page's last key, and returns the key at which the next page
-/// begins. How many of the counted keys have a lease is estimated from the keys on the page.
+/// Skips the rest of the key space in which `page` ends, and has the server count the skipped keys. The share of them
+/// that has a lease is estimated from `page`. Returns the key at which the next page begins.
 async fn count_rest_of_space(
     client: &EtcdLink,
     page: &[Name],

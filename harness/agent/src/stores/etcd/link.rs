@@ -30,7 +30,7 @@ const PAGE: usize = 1000;
 /// releases.
 const CANCELLED: [u16; 2] = [408, 499];
 
-/// As a range's start, sorts before all keys. As its end, means "no upper bound".
+/// A special key. As the start of a range, it sorts before all keys. As the end of a range, it means "no upper bound".
 pub(super) const EVERYTHING: &[u8] = &[0];
 
 /// Why a request failed.
@@ -145,7 +145,7 @@ pub struct EtcdLink {
     http: Client,
     /// `http://HOST:PORT` of each member.
     endpoints: Vec<String>,
-    /// The URL scheme, which overrides the scheme in `endpoints`.
+    /// `https` if TLS is used, and `http` otherwise. It replaces the scheme in `endpoints`.
     scheme: &'static str,
     credentials: Credentials,
     /// The authentication token for each endpoint.
@@ -202,8 +202,8 @@ impl EtcdLink {
         Ok(Some(token))
     }
 
-    /// Sends a request to the member with this index, which wraps around. A member may forget a token. If it refuses
-    /// the request for that reason, the request is sent again with a new token, as etcd's own client does.
+    /// Sends a request to the member with this index, modulo the number of members. If the member no longer knows the
+    /// client's authentication token, the request is sent again with a new token, as etcd's own client does.
     async fn post<T: DeserializeOwned>(&self, member: usize, path: &str, body: &Value) -> Result<T, Failure> {
         match self.send(member, path, body, self.token(member).await?).await {
             Err(Failure::Refused(why)) if why.contains("invalid auth token") => {}
@@ -270,8 +270,8 @@ impl EtcdLink {
         self.post_any::<Done>("kv/put", &put_body(key, value)).await.map(drop)
     }
 
-    /// The revision in which a key was last written, by a linearizable read of one member. `None` if there is no such
-    /// key.
+    /// Returns the revision in which a key was last written, or `None` if there is no such key. This is a linearizable
+    /// read through one member.
     ///
     /// # Errors
     /// The member does not respond, or cannot reach a quorum.
@@ -280,7 +280,7 @@ impl EtcdLink {
         Ok(range.kvs.first().map(|pair| pair.mod_revision))
     }
 
-    /// The value of a key, if there is one, by a linearizable read of one member.
+    /// Returns the value of a key, or `None` if there is no such key. This is a linearizable read through one member.
     ///
     /// # Errors
     /// As [`Self::revision`].
@@ -299,7 +299,7 @@ impl EtcdLink {
         self.post::<Done>(member, "kv/deleterange", &json!({"key": STANDARD.encode(key)})).await.map(drop)
     }
 
-    /// All keys that begin with `prefix`, which is not empty, by linearizable reads.
+    /// Returns all keys that begin with `prefix`, using linearizable reads. `prefix` must not be empty.
     ///
     /// # Errors
     /// No member returns the keys.
@@ -330,7 +330,7 @@ impl EtcdLink {
         Ok((range.kvs.into_iter().map(name).collect::<Result<_>>()?, range.count))
     }
 
-    /// Deletes all keys that begin with `prefix`, which is not empty.
+    /// Deletes all keys that begin with `prefix`, which must not be empty.
     ///
     /// # Errors
     /// No member acknowledged the deletion.
@@ -351,7 +351,8 @@ impl EtcdLink {
         self.post_any::<Done>("kv/deleterange", &range).await.map(drop)
     }
 
-    /// Each member's status and leader, or the error from querying it.
+    /// Returns each member's status, and which member it considers the leader. A member that cannot be queried is
+    /// listed with its error.
     pub async fn members(&self) -> Value {
         let members = self.endpoints.iter().enumerate().map(async |(member, endpoint)| {
             match self.post::<Status>(member, "maintenance/status", &json!({})).await {
@@ -369,7 +370,8 @@ impl EtcdLink {
     }
 }
 
-/// Describes the members that the server at `HOST:PORT` knows. A member that has never started has no client URL.
+/// Describes the members that the server at `HOST:PORT` knows. Only members with a client URL are counted, since a
+/// member without one has never started.
 pub(super) async fn describe(address: &str) -> Result<Value> {
     let link = EtcdLink { endpoints: vec![format!("http://{address}")], ..EtcdLink::from_env(Duration::from_secs(5))? };
     link.reach(0).await?;

@@ -17,7 +17,7 @@ impl Trial for CredentialsTrial {
         let link = EtcdLink::new(vec![format!("http://{server}")], credentials.clone(), ANSWERS_WITHIN)?;
         link.reach(0).await?;
         link.token(0).await.map_err(|failure| Refusal::Credentials(failure.into()))?;
-        // The key does not exist, so nothing changes.
+        // Test write access by deleting a key that does not exist, which changes nothing.
         let writes = link.delete_key(0, "gauntlet-absent").await;
         Ok(Rights::new(credentials, writes.map_err(anyhow::Error::new)))
     }

@@ -1,7 +1,7 @@
 //! The MySQL client: inserts rows with unique keys, one per transaction, and reads them back at the end.
 //! Another worker overwrites, deletes and reads rows of its own.
 //!
-//! The table has the server's default engine, like any application table that specifies no engine.
+//! The client's table uses the server's default storage engine, like any application table that specifies none.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,20 +22,22 @@ use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Config, Workers};
 use crate::lifecycle;
 
-/// Concurrent inserts, each on its own connection.
+/// The number of workers that insert rows, each on its own connection.
 const WORKERS: u32 = 2;
 
 /// `ER_NO_SUCH_TABLE`
 const NO_SUCH_TABLE: u16 = 1146;
 
 /// The errors that prove that the row was not inserted: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only
-/// server, and `ER_TABLEACCESS_DENIED_ERROR`. Other errors, such as those of a shutdown, may follow a commit.
+/// server, and `ER_TABLEACCESS_DENIED_ERROR`. After any other error, such as one caused by a shutdown, the row may have
+/// been committed.
 const ERRORS_WITHOUT_EFFECT: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct MysqlConfig {
-    /// Created if missing, and dropped after it is read back. Lowercase letters, digits and `_`.
+    /// The name of the client's table, which may contain lowercase letters, digits and `_`. The table is created if it
+    /// is missing, and dropped after it is read back.
     table: String,
 }
 
@@ -77,7 +79,7 @@ impl MysqlClient {
         Ok(self.server.connect().await?.query_drop(format!("DROP TABLE IF EXISTS {}", self.table)).await?)
     }
 
-    /// The rows that were only inserted. A missing table counts as empty.
+    /// Reads all rows except those of the [`changed_keys`] worker. A missing table counts as empty.
     async fn rows(&self) -> Result<Values> {
         let select = format!("SELECT name, value FROM {} WHERE name NOT LIKE '{}%'", self.table, changed_keys::PREFIX);
         match self.server.connect().await?.query::<(String, String), _>(select).await {
@@ -86,14 +88,14 @@ impl MysqlClient {
         }
     }
 
-    /// One sequential worker.
+    /// Inserts one row at a time, until `running` is cancelled.
     async fn write(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
         let group = OperationGroup::writes("mysql");
         let mut kept = None;
         for number in (1_u64..).take_while(|_| !running.is_cancelled()) {
             let key = format!("{}:{process}:{number}", recorder.client());
             let value = format!("v:{key}");
-            // Key and value contain only letters, digits, `-` and `:`.
+            // The key and the value need no escaping: they contain only letters, digits, `-` and `:`.
             let insert = format!("INSERT INTO {} (name, value) VALUES ('{key}', '{value}')", self.table);
             let id = recorder.invoke(process, &group, Operation::Write { key, value, wait: None })?;
             recorder.complete(id, self.execute(&mut kept, &insert, |_| Reply::Committed).await)?;
@@ -124,7 +126,8 @@ impl MysqlClient {
             }
             Ok(Err(Error::Server(error))) if ERRORS_WITHOUT_EFFECT.contains(&error.code) => {
                 if error.code == NO_SUCH_TABLE {
-                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    // The table is gone, and the final read will report its rows as lost. Create it again, to test
+                    // whether new rows persist.
                     let _ = timeout(self.op_timeout, self.create_table()).await;
                 }
                 Completion::failed(error.to_string())

@@ -15,11 +15,12 @@ pub const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
     WHERE schema_name NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
     AND schema_name NOT LIKE '%lost+found' ORDER BY schema_name";
 
-/// The codes of errors for a user without rights in a database or a table.
+/// The error codes with which the server denies access to a database or a table.
 const DENIED: [u16; 2] = [1044, 1142];
 
-/// Writes the dataset to every database that this user may write to. Each database gets its own cycle number, which
-/// identifies it even in a dump that does not name its database.
+/// Writes the dataset to every database that this user may write to. The first database gets the dataset's version
+/// `cycle`, the next gets `cycle + 1`, and so on. The data thus identifies its database, even in a dump that does not
+/// name the database.
 pub async fn seed(cycle: u32) -> Result<()> {
     let mut connection = connect().await?;
     let databases: Vec<String> = connection.query(DATABASES).await?;

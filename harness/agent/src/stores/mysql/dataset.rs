@@ -16,13 +16,15 @@ use crate::{lifecycle, output};
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Time for NetworkPolicies to admit a new pod, and for a restored server to start.
+/// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet, and a restored server
+/// needs time to start.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Rows of each table.
 const ROWS: u32 = 200;
 
-/// Opens a session that uses fixed formats regardless of the server's settings, and may drop tables in any order.
+/// Opens a session with a fixed character set and time zone, whatever the server's settings are. Foreign key checks are
+/// off, so that tables can be dropped in any order.
 pub async fn connect() -> Result<Conn> {
     let server = Server::from_env(CONNECTS_WITHIN)?;
     let mut connection =
@@ -59,7 +61,8 @@ async fn drop_all(connection: &mut Conn, prefix: &str) -> Result<()> {
     Ok(())
 }
 
-/// Replaces the previous cycle's data with this cycle's.
+/// Writes the dataset, replacing the previous version. `cycle` is the number of the new version, and determines its
+/// values.
 pub async fn fill(cycle: u32) -> Result<()> {
     fill_database(&mut connect().await?, cycle).await
 }
@@ -117,7 +120,8 @@ pub async fn read(connection: &mut Conn, table: &str) -> Result<(String, Content
     let (_, definition) = shown.context("it has no definition")?;
     // The next `AUTO_INCREMENT` value is not part of the definition.
     let definition_parts = definition.split_whitespace().filter(|word| !word.starts_with("AUTO_INCREMENT="));
-    // Over the text protocol, every value but NULL comes as bytes.
+    // Over the text protocol, every value but NULL comes as bytes. The leading 1 distinguishes an empty value from
+    // NULL.
     let bytes = |value: Option<Value>| match value {
         Some(Value::Bytes(bytes)) => [&[1], &bytes[..]].concat(),
         _ => vec![],

@@ -18,7 +18,8 @@ const TABLES: &str = "SELECT table_name, table_type, coalesce(engine = 'MEMORY',
     WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')
     AND left(table_name, 9) <> 'gauntlet_' ORDER BY table_name";
 
-/// Lists the columns to compare. A dump rounds `FLOAT` values and omits virtual columns, so both are left out.
+/// Selects the columns that a sample of rows may include. A dump rounds `FLOAT` values and omits virtual columns, so
+/// both are left out.
 const COLUMNS: &str = "SELECT column_name, column_key = 'PRI' FROM information_schema.columns
     WHERE table_schema = DATABASE() AND table_name = ? AND data_type <> 'float' AND extra NOT LIKE '%VIRTUAL%'
     ORDER BY ordinal_position";
@@ -58,7 +59,7 @@ async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Re
     Ok(items)
 }
 
-/// The inventory items that a table yields. Each is given as its kind, its name and the query for its size.
+/// Returns the inventory items to create for a table, each as its kind, its name and the query that measures its size.
 fn size_queries(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
     let table = quoted(name);
     let rows = (Kind::Table, name.to_owned(), format!("SELECT count(*) FROM {table}"));

@@ -46,7 +46,7 @@ impl Server {
         Ok(Self { options: options.into(), connects_within })
     }
 
-    /// Another server, with the same credentials.
+    /// Changes the host and the port, and keeps the credentials.
     pub fn at(self, host: &str, port: u16) -> Self {
         Self { options: OptsBuilder::from_opts(self.options).ip_or_hostname(host).tcp_port(port).into(), ..self }
     }

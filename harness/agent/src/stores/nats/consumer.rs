@@ -27,7 +27,7 @@ const BATCH_SIZE: usize = 32;
 /// How long the server waits for messages before it ends an empty fetch.
 const EXPIRES: Duration = Duration::from_millis(500);
 
-/// Poll interval for the consumer's ack floor.
+/// How often to query the consumer's *ack floor*: the sequence number up to which all messages are acknowledged.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Time after which the server redelivers an unacknowledged message.
@@ -40,7 +40,7 @@ pub struct ConsumerClient {
     pub js: jetstream::Context,
     pub stream: String,
     pub durable: String,
-    /// The process number of this client's first worker in the history.
+    /// The first of the worker numbers that this client uses in the history. The publishers have the lower numbers.
     pub first_process: u32,
     pub pause: Duration,
     pub op_timeout: Duration,
@@ -97,8 +97,9 @@ impl ConsumerClient {
     /// Consumes until every message is delivered and acknowledged, or until the backlog has not shrunk for `timeout`.
     /// Then records the consumer's state.
     ///
-    /// The server may report an empty backlog although the consumer has not reached the last message that the stream
-    /// acknowledged. Such a response may be stale, so it counts only once it has persisted for [`STALE_ANSWERS`].
+    /// A server may report an empty backlog although the consumer has not yet reached the last message that was
+    /// successfully published. Such a response may be stale, so it counts only once it has persisted for
+    /// [`STALE_ANSWERS`].
     ///
     /// # Errors
     /// The history cannot be read or written. If the consumer does not report its state, nothing is recorded and no
@@ -183,8 +184,8 @@ impl ConsumerClient {
         }
     }
 
-    /// Acknowledges a message. Avoids the client library's confirmed ack, which treats "no responders" as a
-    /// confirmation.
+    /// Acknowledges a message. Sends the request itself, because the client library's `double_ack` treats "no
+    /// responders" as a confirmation.
     async fn ack(&self, message: &Message, process: u32) -> Result<()> {
         let Some(reply) = message.reply.clone() else { return Ok(()) };
         let Ok(info) = message.info() else { return Ok(()) };
@@ -208,7 +209,8 @@ impl ConsumerClient {
 
     async fn query_floor(&self, consumer: &PullConsumer) -> Result<()> {
         let op = Operation::Floor { stream: self.stream.clone(), consumer: self.durable.clone() };
-        // The lower process numbers are used for fetches and acknowledgements.
+        // In the history, fetches use the worker number `first_process`, and acknowledgements the next `BATCH_SIZE`
+        // numbers.
         let process = self.first_process + 1 + BATCH_SIZE as u32;
         let id = self.recorder.invoke(process, &OperationGroup::ConsumerFloor(self.stream.clone()), op)?;
         let completion = match consumer.get_info().await {
@@ -221,7 +223,8 @@ impl ConsumerClient {
         self.recorder.complete(id, completion)
     }
 
-    /// The consumer's own operation group: publishes to the stream may succeed while its consumer fails.
+    /// Returns the group of the consumer's operations. It is separate from the group of publishes, which may succeed
+    /// while the consumer fails.
     fn group(&self) -> OperationGroup {
         OperationGroup::Consumer(self.stream.clone())
     }

@@ -16,7 +16,8 @@ use crate::stores::credentials::prefixed;
 /// The maximum number of messages read from each stream, oldest first.
 const MAX_MESSAGES: usize = 5000;
 
-/// Lists the streams, except those of Gauntlet's clients and in-memory streams, which a server cannot snapshot.
+/// Lists the streams. Leaves out those that Gauntlet's load clients write to, and in-memory streams, which a server
+/// cannot snapshot.
 async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
     let names: Vec<String> = js.stream_names().try_collect().await.context("the streams cannot be listed")?;
     let mut streams = Vec::new();
@@ -27,8 +28,8 @@ async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
     Ok(streams)
 }
 
-/// Whether the stream accepts more messages and consumers without discarding any. The stream of a key-value or object
-/// bucket does not qualify. Such a stream is recognised by its setting `allow_rollup`.
+/// Whether the dataset's messages and consumers can be added to a stream without being rejected or discarded. The
+/// stream behind a key-value or object bucket, which has `allow_rollup` set, does not qualify.
 fn can_hold_dataset(config: &Config) -> bool {
     let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
     let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
@@ -37,8 +38,8 @@ fn can_hold_dataset(config: &Config) -> bool {
     config.retention == RetentionPolicy::Limits && !is_special && !has_low_limits
 }
 
-/// Writes the dataset. Skips streams that the application consumes, since the application could not parse the test
-/// messages.
+/// Writes the dataset to its own stream, and to the application's streams that can hold it. Skips streams that the
+/// application consumes, since the application could not parse the test messages.
 pub async fn seed(cycle: u32) -> Result<()> {
     let (settings, js) = connect().await?;
     let dataset_stream = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);

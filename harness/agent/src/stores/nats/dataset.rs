@@ -20,14 +20,14 @@ use crate::settings::env;
 use crate::stores::credentials::prefixed;
 use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
-/// Messages of a cycle in each stream.
+/// The number of messages that each writing of the dataset adds to each stream.
 const MESSAGES_PER_STREAM: usize = 30;
 
 /// Number of messages delivered to a consumer. Some in the middle stay unacknowledged, so that the ack floor is below
 /// the last acknowledged message.
 const DELIVERED: usize = 10;
 
-/// Marks the dataset's messages. Its value is the cycle.
+/// The header that marks the dataset's messages. Its value is the *cycle*: the number of the dataset's version.
 pub const HEADER: &str = "Gauntlet-Kept";
 
 /// Name prefix of the dataset's consumers.
@@ -35,10 +35,11 @@ pub const CONSUMER: &str = "gauntlet-kept";
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// NetworkPolicies admit a new pod shortly after it starts, and a server may be briefly down.
+/// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet, and a server may be
+/// briefly down.
 const REACHED_WITHIN: Duration = Duration::from_secs(20);
 
-/// Retry interval after a "no responders" reply. Consumer leadership cannot be watched.
+/// How often to retry a fetch while a new consumer has no leader. There is no way to wait for the election itself.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
@@ -62,7 +63,7 @@ pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
     output::json(&written)
 }
 
-/// Returns the subject of the messages.
+/// Writes the dataset's messages and consumers to one stream. Returns the subject of the messages.
 pub async fn fill_stream(js: &jetstream::Context, stream: &Stream, cycle: u32) -> Result<String> {
     let config = &stream.cached_info().config;
     let subject = concrete_subject(config.subjects.first().context("the stream has no subject")?);
@@ -73,7 +74,7 @@ pub async fn fill_stream(js: &jetstream::Context, stream: &Stream, cycle: u32) -
     Ok(subject)
 }
 
-/// A subject that matches a stream's pattern.
+/// Returns a subject that matches a stream's subject pattern. For example, `job.>` gives `job.gauntlet-kept`.
 fn concrete_subject(pattern: &str) -> String {
     let tokens = pattern.split('.').map(|token| if matches!(token, "*" | ">") { "gauntlet-kept" } else { token });
     tokens.collect::<Vec<&str>>().join(".")
@@ -134,7 +135,8 @@ async fn take(consumer: &Consumer<pull::Config>) -> Result<usize> {
     Ok(taken)
 }
 
-/// A new consumer has no responders until its leader is elected. The client library exposes this only as status 503.
+/// Whether a fetch failed because a new consumer has not elected its leader yet. The server then replies "no
+/// responders", which the client library exposes only as the status 503 in its error message.
 fn has_no_leader(error: &anyhow::Error) -> bool {
     error.to_string().contains("503")
 }
@@ -156,7 +158,8 @@ pub fn is_missing(kind: &GetStreamErrorKind) -> bool {
     matches!(kind, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
 }
 
-/// Checks that a replicated stream can be created, accepts a message, and can be deleted.
+/// Checks that a replicated stream can be created, accepts a message, and can be deleted. Without JetStream, checks
+/// only that a published message is delivered.
 pub async fn probe() -> Result<()> {
     let (settings, js) = connect().await?;
     let name = "GAUNTLET_PROBE";

@@ -17,8 +17,8 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// A subscription takes a moment to reach the other servers. Up to this many initial messages are sent without being
-/// recorded.
+/// A new subscription takes a moment to reach the other servers. Until the first message arrives, up to this many
+/// messages are sent without being recorded in the history.
 const FIRST_ATTEMPTS: u32 = 10;
 const FIRST_ARRIVES_WITHIN: Duration = Duration::from_millis(500);
 
@@ -40,7 +40,7 @@ impl DeliveryClient {
         Self { settings, servers, subject, pause: config.pause(), arrives_within: config.op_timeout() }
     }
 
-    /// A connection to each server.
+    /// Opens one connection to each server.
     async fn connect(&self) -> Result<Vec<Peer>> {
         let urls = &self.settings.servers;
         let mut peers: Vec<Peer> = Vec::new();
@@ -91,7 +91,7 @@ impl Client for DeliveryClient {
 }
 
 /// Keeps each connection on a different server. After a server is lost, a Service may route two connections to the same
-/// server. The later connection then reconnects until it reaches the replacement server.
+/// server. One of the two is then made to reconnect, until it reaches a server that no other connection uses.
 async fn keep_apart(peers: Vec<Peer>, pause: Duration, running: CancellationToken) -> Result<()> {
     while !running.is_cancelled() {
         for (index, peer) in peers.iter().enumerate() {

@@ -32,7 +32,7 @@ pub async fn dump(streams: &[String]) -> Result<()> {
     output::json(&Snapshot::Streams(dump))
 }
 
-/// Reads the first `at_most` sequences.
+/// Reads the messages at a stream's first `at_most` sequence numbers, and the state of the dataset's consumers.
 pub async fn read(stream: &Stream, at_most: usize) -> Result<streams::Stream> {
     let info = stream.cached_info();
     let sequences = (info.state.first_sequence.max(1)..=info.state.last_sequence).take(at_most);
@@ -65,7 +65,7 @@ pub async fn read(stream: &Stream, at_most: usize) -> Result<streams::Stream> {
     Ok(read)
 }
 
-/// `None` if there is no message at this sequence.
+/// Reads one message as a digest. Returns `None` if there is no message at this sequence number.
 async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)>> {
     let found = match stream.get_raw_message(sequence).await {
         Ok(found) => found,
@@ -90,7 +90,8 @@ async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)
     }
     summary.add(&found.payload);
     let in_dataset = found.headers.get(HEADER).is_some();
-    // An application's subject may contain a bucket's key, so it goes only into the digest and is never printed.
+    // The subject of an application's message may be sensitive, such as a key of a key-value bucket. So it goes only
+    // into the digest and is never printed.
     summary.add(found.subject.as_bytes());
     let subject = if in_dataset { found.subject.to_string() } else { String::new() };
     Ok(Some((sequence, Message { subject, digest: summary.finish(), in_dataset })))

@@ -16,8 +16,9 @@ use crate::settings::env;
 use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
-/// Rejects an acknowledgement with sequence 0: an earlier message with the same id is in flight and may never be
-/// stored. nats-server 2.10 answers a retry this way while there is no quorum (nats-server, pull request 5827).
+/// Checks that an acknowledgement proves that the message is stored. One with sequence 0 does not. It means that an
+/// earlier message with the same id is still in flight, and may never be stored. nats-server 2.10 answers a retry this
+/// way while there is no quorum (nats-server, pull request 5827).
 ///
 /// # Errors
 /// The acknowledgement has no sequence.
@@ -29,7 +30,7 @@ pub fn stored(ack: PublishAck) -> Result<PublishAck> {
 /// NATS server addresses and connection settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NatsSettings {
-    /// `nats://host:port` or `tls://host:port`, in any number.
+    /// The URLs of the servers, each `nats://host:port` or `tls://host:port`.
     pub servers: Vec<String>,
     pub tls: Option<TlsFiles>,
     /// Replicas of each JetStream stream.
@@ -37,7 +38,8 @@ pub struct NatsSettings {
 }
 
 impl NatsSettings {
-    /// From `NATS_URL`, `NATS_TLS_*` and `NATS_JS_REPLICAS`, which `get` looks up.
+    /// Reads the settings from the variables `NATS_URL`, `NATS_TLS_*` and `NATS_JS_REPLICAS`. `get` looks up a
+    /// variable.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`], or `NATS_JS_REPLICAS` is not a number.
@@ -54,9 +56,9 @@ impl NatsSettings {
         })
     }
 
-    /// Connects to the first server that responds, in the given order, so that the caller controls the choice. The
-    /// client reconnects automatically, and only to these servers: discovered servers are advertised by IP address,
-    /// which no certificate covers.
+    /// Tries the servers in the order of `servers`, and connects to the first that responds. The client reconnects
+    /// automatically, but only to these servers. Other servers of the cluster are advertised by IP address, which their
+    /// certificates do not cover.
     ///
     /// # Errors
     /// The settings are invalid, or no server responds.
@@ -104,8 +106,8 @@ impl NatsSettings {
         Ok(single_server.connect("gauntlet-peers").await?.server_info().server_name)
     }
 
-    /// The stream configuration that the systems under test use: on disk, replicated, and never discarding acknowledged
-    /// messages.
+    /// Returns the configuration for a stream like those of the systems under test: it is stored on disk, is
+    /// replicated, and never discards acknowledged messages.
     pub fn stream(&self, name: &str, subject: &str) -> Config {
         Config {
             name: name.into(),
@@ -160,8 +162,8 @@ pub(super) fn options(credentials: &Credentials) -> Result<ConnectOptions> {
     Ok(if credentials.tls.as_ref().is_some_and(|tls| tls.is_first) { options.tls_first() } else { options })
 }
 
-/// Returns a callback that chooses the server to reconnect to, in round-robin order. This skips the server that was
-/// just lost, since an attempt to reach it could take a full timeout.
+/// Returns a callback that chooses the server to reconnect to, in round-robin order. The server that was just lost
+/// comes last, since an attempt to reach it could take a full timeout.
 fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServer>> + Send + Sync + 'static {
     let last_tried: Mutex<Option<usize>> = Mutex::default();
     move |servers, _| {
@@ -173,7 +175,8 @@ fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServ
     }
 }
 
-/// The index of the next server. `None` before the first connection, when all servers are tried.
+/// Returns the index of the server to try next. Before the first connection, returns `None`, which lets the library try
+/// all servers.
 fn next(connected: &[bool], last_tried: Option<usize>) -> Option<usize> {
     let last = last_tried.or_else(|| connected.iter().position(|connected| *connected))?;
     Some((last + 1) % connected.len())

@@ -22,9 +22,9 @@ use crate::output;
 pub(super) use client::new as client;
 pub(super) use rights::CredentialsTrial;
 
-/// How long a server that has just restarted may answer with its pre-crash state: until heartbeats of the current
-/// leaders reach it, which are sent once a second (`hbInterval` in nats-server's `server/raft.go`). An answer is
-/// trusted once it has persisted for longer.
+/// How long a server that has just restarted may still answer with its state from before the crash. It does so until it
+/// gets a heartbeat from the current leaders, which send one every second (`hbInterval` in nats-server's
+/// `server/raft.go`). An answer is trusted once it has stayed the same for longer than this.
 const STALE_ANSWERS: Duration = Duration::from_secs(2);
 
 #[derive(Subcommand)]

@@ -35,8 +35,8 @@ pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<V
     Ok(json!({"servers": servers, "streams": streams}))
 }
 
-/// Returns what the server at `HOST:PORT` tells a client. If its certificate does not cover `HOST`, also returns the
-/// names that it does cover.
+/// Describes the server at `HOST:PORT` from the `INFO` that it sends to a new client. If the server's certificate does
+/// not cover `HOST`, also returns the names that the certificate does cover.
 pub async fn describe(address: &str) -> Result<Value> {
     let single_server = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
     let info = single_server.connect("gauntlet-peers").await?.server_info();
@@ -93,8 +93,8 @@ async fn consumers(stream: &Stream) -> Result<Vec<Value>> {
     Ok(consumers)
 }
 
-/// A consumer's replica count, where 0 means that of its stream. An ephemeral consumer defaults to one replica
-/// (`replicas` in nats-server's `server/consumer.go`).
+/// Returns a consumer's replica count, or 0 if it inherits the count of its stream. An ephemeral consumer does not
+/// inherit it, and has one replica by default (`replicas` in nats-server's `server/consumer.go`).
 fn replicas(config: &consumer::Config) -> usize {
     if config.num_replicas == 0 && config.durable_name.is_none() { 1 } else { config.num_replicas }
 }

@@ -1,5 +1,5 @@
-//! Tests what a set of credentials is allowed to do in JetStream. Stores nothing, since the server may have peers that
-//! the run has not deployed.
+//! Tests what a set of credentials is allowed to do in JetStream. The test stores nothing, since the server may be
+//! clustered with servers that Gauntlet did not deploy.
 
 use std::net::SocketAddr;
 
@@ -72,7 +72,8 @@ async fn has_jetstream(client: &Client) -> Result<()> {
     Ok(())
 }
 
-/// The first prefix below which the user may publish to a stream of its own.
+/// Checks that the user may create streams, and returns the first of the subject `prefixes` under which the user may
+/// publish.
 async fn writable_prefix(client: &Client, prefixes: &[String]) -> Result<String> {
     // The request is invalid on purpose, so that nothing is created. The server answers it only if the user may create
     // streams.

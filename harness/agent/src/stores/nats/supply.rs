@@ -1,4 +1,5 @@
-//! Creates the streams that a backup Job expects. The application would normally create them, but a stub runs instead.
+//! Creates the streams that a backup Job expects. The application would normally create them, but it cannot if a stub
+//! runs in its place.
 //!
 //! NATS servers publish an *advisory* message for each JetStream API request and its response. This module records the
 //! advisories in a stream, and learns from them which streams the backup did not find.
@@ -16,8 +17,8 @@ use crate::stores::credentials::prefixed;
 const ADVISORY_STREAM: &str = "GAUNTLET_REQUESTS";
 const STREAM_NOT_FOUND: u64 = 10059;
 
-/// Creates the missing streams and prints their names. Stops recording advisories if no stream was missing, unless
-/// `begin` is set.
+/// Creates the streams that were requested but not found since the previous call, and prints their names. If there were
+/// none, stops recording advisories. Set `begin` on the first call, which starts the recording and must keep it going.
 pub async fn supply(begin: bool) -> Result<()> {
     let (settings, js) = connect().await?;
     let recorded = ensure_stream(&js, settings.stream(ADVISORY_STREAM, "$JS.EVENT.ADVISORY.API")).await;

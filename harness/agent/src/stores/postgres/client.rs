@@ -1,5 +1,5 @@
-//! The PostgreSQL client: inserts rows with unique keys, one per transaction, and reads them back at the end. Also
-//! runs register and account workers.
+//! The PostgreSQL client: inserts rows with unique keys, one per transaction, and reads them back at the end. Further
+//! workers, listed below, test overwrites, deletes and transactions.
 //!
 //! A committed transaction must survive any server failure. Statements use the simple query protocol, so that they work
 //! through a pooler in transaction mode.
@@ -43,10 +43,11 @@ const ACCOUNT_WORKERS: u32 = 2;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostgresConfig {
-    /// The table for inserted rows: created if missing, and dropped after it is read back. Lowercase letters, digits
-    /// and `_`. Also the name prefix of the other tables.
+    /// The name of the table for inserted rows, which may contain lowercase letters, digits and `_`. It is also the
+    /// prefix of the other tables' names. The tables are created if they are missing, and dropped after the final read.
     pub table: String,
-    /// Concurrent inserts: one per worker, each on its own connection. Further workers run all other operations.
+    /// The number of workers that insert rows, each on its own connection. This does not include the workers for other
+    /// operations.
     pub workers: u32,
 }
 
@@ -104,7 +105,7 @@ impl PostgresClient {
         link::connect(&self.connection).await
     }
 
-    /// The rows that were only inserted. A missing table counts as empty.
+    /// Reads all rows except those of the [`changed_keys`] worker. A missing table counts as empty.
     async fn rows(&self) -> Result<Values> {
         let connection = self.connect().await.map_err(with_cause)?;
         let table = &self.config.table;
@@ -200,7 +201,7 @@ impl Writer {
     }
 
     async fn insert(&self, session: &mut Session<'_>, key: &str, value: &str) -> Completion {
-        // Key and value contain only letters, digits, `-` and `:`.
+        // The key and the value need no escaping: they contain only letters, digits, `-` and `:`.
         let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.client.config.table);
         session.execute(&insert, |_| Reply::Committed).await
     }

@@ -32,8 +32,9 @@ pub async fn databases() -> Result<Vec<(String, Client)>> {
     Ok(all)
 }
 
-/// Writes the dataset to every database that this user may write to. Each database gets its own cycle number, which
-/// identifies it even in a dump that does not name its database.
+/// Writes the dataset to every database that this user may write to. The first database gets the dataset's version
+/// `cycle`, the next gets `cycle + 1`, and so on. The data thus identifies its database, even in a dump that does not
+/// name the database.
 pub async fn seed(cycle: u32) -> Result<()> {
     for ((name, client), cycle) in databases().await?.into_iter().zip(cycle..) {
         let without_schema = format!(

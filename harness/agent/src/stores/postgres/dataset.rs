@@ -22,7 +22,8 @@ findings! {
 
 pub const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Time for NetworkPolicies to admit a new pod, and for a restored server to start.
+/// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet, and a restored server
+/// needs time to start.
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Poll interval for the WAL archive.
@@ -53,7 +54,8 @@ pub async fn rows(client: &Client, statement: &str) -> Result<Vec<SimpleQueryRow
     Ok(client.simple_query(statement).await.map_err(with_cause)?.into_iter().filter_map(row).collect())
 }
 
-/// Replaces the previous cycle's data with this cycle's.
+/// Writes the dataset, replacing the previous version. `cycle` is the number of the new version, and determines its
+/// values.
 pub async fn fill(cycle: u32) -> Result<()> {
     connect()
         .await?
@@ -95,7 +97,8 @@ pub async fn wipe() -> Result<()> {
 /// Checks that a table can be created and accepts a row.
 pub async fn probe() -> Result<()> {
     let table = format!("{OWN}_probe");
-    // A commit must not wait for synchronous replicas: scenarios report those that are missing.
+    // Do not wait for synchronous replicas. A missing replica would block this probe, and the scenarios report missing
+    // replicas separately.
     let attempt = format!(
         "BEGIN; SET LOCAL synchronous_commit = local;
         CREATE TABLE {table} (id int); INSERT INTO {table} VALUES (1); DROP TABLE {table}; COMMIT;"
@@ -104,7 +107,8 @@ pub async fn probe() -> Result<()> {
     output::line("a new table accepts a row")
 }
 
-/// Prints the server's current time, once the write-ahead log up to that time is archived or `within` has elapsed.
+/// Takes the server's current time as a target for a point-in-time recovery. Prints that time once the write-ahead log
+/// up to it is archived, or once `within` has elapsed.
 ///
 /// # Errors
 /// A query fails, or this user may not switch the WAL segment.
@@ -120,7 +124,8 @@ pub async fn moment(within: Duration) -> Result<()> {
     output::json(&RecoveryMoment { time, unarchived })
 }
 
-/// Switches the WAL segment and waits until it is archived. Returns the reason if it is not.
+/// Switches the WAL segment and waits until it is archived. Returns `None` on success, and otherwise a finding that
+/// says why the segment was not archived.
 async fn unarchived(client: &Client, within: Duration) -> Result<Option<Finding>> {
     if value(client, "SHOW archive_mode").await? == "off" {
         return Ok(Some(Finding::from(ArchivingDisabled)));

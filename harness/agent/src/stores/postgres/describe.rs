@@ -1,4 +1,4 @@
-//! Asks which PostgreSQL server answers at an address, which may be that of a proxy.
+//! Identifies the PostgreSQL server that answers at an address, even if the address belongs to a proxy in front of it.
 
 use super::dataset;
 use super::link;

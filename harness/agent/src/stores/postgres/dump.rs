@@ -1,4 +1,4 @@
-//! Reads a PostgreSQL database as digests. The server computes them, so no row leaves it.
+//! Reads a PostgreSQL database as digests. The server computes the digests, so no rows are sent to the agent.
 
 use gauntlet_core::dataset::Snapshot;
 use std::collections::BTreeMap;
@@ -14,7 +14,8 @@ use crate::stores::postgres::link::with_cause;
 /// All tables, materialized views and sequences that belong to no extension, each with a digest of its definition.
 const RELATIONS: &str = include_str!("relations.sql");
 
-/// One snapshot for all tables, with fixed output formats regardless of the database's settings.
+/// Begins a transaction that reads all tables from one snapshot, with fixed output formats regardless of the database's
+/// settings.
 pub const BEGIN: &str = "SET datestyle = ISO; SET intervalstyle = postgres; SET timezone = 'UTC'; \
     SET bytea_output = hex; SET extra_float_digits = 1; SET search_path = pg_catalog; \
     BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";

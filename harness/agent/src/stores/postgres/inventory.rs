@@ -16,7 +16,7 @@ const MAX_COUNTED_PAGES: u64 = 128 * 1024;
 /// connection pooler may hand the session to the application next.
 const LIMITS: &str = "SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout = '10s'";
 
-/// The text of a row must not depend on the settings of its server.
+/// Fixes the output formats, so that a row has the same text, and so the same hash, on every server.
 const FORMATS: &str = "SET LOCAL datestyle = ISO; SET LOCAL intervalstyle = postgres; SET LOCAL timezone = 'UTC'; \
     SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1";
 

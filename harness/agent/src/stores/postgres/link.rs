@@ -52,8 +52,9 @@ pub(super) fn with_credentials(mut config: Config, credentials: &Credentials) ->
     config
 }
 
-/// The server of a system's own database. `url_or_variable` is the name of the variable that has its URL,
-/// or a URL in which `{NAME}` stands for the value of a variable.
+/// Returns the connection settings for the database of the system under test. `url_or_variable` is either the name of
+/// an environment variable that holds the URL, or a URL with `{NAME}` placeholders for variables, such as
+/// `postgresql://shop:{PASSWORD}@db/shop`.
 ///
 /// # Errors
 /// A variable is not set, or the result is not a PostgreSQL URL.
@@ -85,7 +86,7 @@ pub async fn connect(config: &Config) -> Result<Client, tokio_postgres::Error> {
     connect_with(config, Rustls(None)).await
 }
 
-/// Uses TLS only where the configuration requires it.
+/// Connects to the server. Uses `tls` only if the configuration requires TLS.
 pub(super) async fn connect_with(config: &Config, tls: Rustls) -> Result<Client, tokio_postgres::Error> {
     if config.get_ssl_mode() == SslMode::Require {
         let (client, connection) = config.connect(tls).await?;
@@ -98,7 +99,7 @@ pub(super) async fn connect_with(config: &Config, tls: Rustls) -> Result<Client,
     Ok(client)
 }
 
-/// An error with its cause, which the crate does not show by itself.
+/// Appends an error's cause to its message, since `tokio_postgres` leaves the cause out.
 pub fn with_cause(error: tokio_postgres::Error) -> anyhow::Error {
     let cause = std::error::Error::source(&error).map(ToString::to_string);
     match cause {

@@ -33,7 +33,7 @@ impl Trial for CredentialsTrial {
 fn refusal(error: tokio_postgres::Error) -> Refusal {
     let is_answer = error.code().is_some_and(|code| *code != SqlState::CANNOT_CONNECT_NOW);
     let error = with_cause(error);
-    // The client gives up by itself when it is asked for a password and has none.
+    // If the server asks for a password and there is none, the client library fails without an error code.
     let lacks_password = error.to_string().contains("password missing");
     if is_answer || lacks_password { Refusal::Credentials(error) } else { Refusal::Connection(error) }
 }

@@ -18,8 +18,8 @@ use crate::settings::env;
 use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
-/// Connects with the TLS settings of the given credentials (by default the client's own), or else with the files that
-/// `PG_TLS_*` name.
+/// A TLS connector that uses the TLS settings of these credentials, or of the agent's own credentials if the field is
+/// `None`. If the credentials have no TLS settings, it uses the files that the variables `PG_TLS_*` name.
 pub struct Rustls(pub Option<Credentials>);
 
 pub struct Handshake(TlsConnector, ServerName<'static>);

@@ -13,7 +13,7 @@ pub enum Attempt {
     Moved(String),
 }
 
-/// Classifies an attempt that ended in this error.
+/// Classifies the error of a command as a redirect, a definite failure or an unknown outcome.
 pub fn refused(error: &RedisError) -> Attempt {
     match (error.kind(), error.redirect_node()) {
         (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),

@@ -1,7 +1,7 @@
 //! The Redis client: writes unique values to unique keys on every shard of a Redis Cluster, or on a single server.
 //!
-//! Each shard has its own workers, so that a failed shard does not block measuring the others. Plain writes and writes
-//! followed by `WAIT` use separate workers. One more worker overwrites, deletes and reads keys on all shards.
+//! Each shard has its own workers, so that writes to the other shards go on while one shard is down. Plain writes and
+//! writes followed by `WAIT` use separate workers. One more worker overwrites, deletes and reads keys on all shards.
 
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -34,7 +34,7 @@ const REPLICA_DISCOVERY_TIMEOUT: Duration = Duration::from_secs(25);
 pub struct RedisConfig {
     /// Prefix of the keys that are written once.
     pub prefix: String,
-    /// The replica count and the timeout of `WAIT`.
+    /// The two arguments of `WAIT`: the number of replicas that must confirm a write, and the timeout.
     pub wait_replicas: u32,
     pub wait_ms: u64,
 }
@@ -98,8 +98,8 @@ impl Client for RedisClient {
         })
         .await?;
         let check_replicas = || self.router.check_replicas_known(self.config.wait_replicas);
-        // Only warn if Sentinel does not find the replicas. That is a defect of the deployment, which the fault will
-        // reveal.
+        // If Sentinel does not find the replicas, only warn and go on. That is a defect of the deployment, and the test
+        // of a failover should reveal it.
         if let Err(error) =
             lifecycle::retry_until_reached("the replicas", REPLICA_DISCOVERY_TIMEOUT, &running, check_replicas).await
         {
@@ -143,7 +143,7 @@ impl Client for RedisClient {
     }
 }
 
-/// One sequential worker, on one shard.
+/// A worker that writes one new key at a time to one shard.
 struct Writer {
     client: Arc<RedisClient>,
     recorder: Arc<Recorder>,
@@ -168,7 +168,7 @@ impl Writer {
         Ok(())
     }
 
-    /// The next key of this shard that was never used.
+    /// Returns a new key that hashes to one of this shard's slots, and the value to write to it.
     fn next(&mut self) -> (String, String) {
         loop {
             self.written += 1;

@@ -14,7 +14,7 @@ use super::router::{Range, Router};
 use crate::settings::env;
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
-/// Prefix of the keys that the probe writes. They expire after a minute.
+/// The prefix of the keys that test whether a slot range accepts writes. They expire after a minute.
 const PREFIX: &str = "gauntlet-view";
 
 #[derive(Debug, Serialize)]
@@ -30,7 +30,7 @@ pub struct NodeView {
     pub address: String,
     /// Why the node could not be queried.
     pub error: Option<String>,
-    /// For a replica: the status of the link to its primary (`up`).
+    /// The status of a replica's link to its primary, `up` or `down`. `None` for a primary.
     pub master_link_status: Option<String>,
 }
 
@@ -62,8 +62,8 @@ async fn node_view(router: &Router, address: &str) -> NodeView {
     NodeView { address: address.into(), error, master_link_status }
 }
 
-/// Queries the status of a replica's link to its primary. Also sends other commands, whose replies are ignored, so that
-/// a node that refuses one of them is reported.
+/// Queries the status of a replica's link to its primary. Also sends `CLUSTER INFO`, `CLUSTER NODES` and `CONFIG GET`.
+/// Their replies are ignored, but the query fails if the node refuses one of them.
 async fn link_status(router: &Router, address: &str) -> Result<Option<String>> {
     let mut connection = router.inspect(address).await?;
     let mut pipeline = redis::pipe();

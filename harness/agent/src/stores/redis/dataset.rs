@@ -16,7 +16,8 @@ use crate::stores::redis::link::{RedisSettings, Timeouts};
 /// Number of keys of each kind. Their names spread them over the shards.
 const KEYS_PER_KIND: u32 = 45;
 
-/// TTL of the short-lived keys: shorter than any restore.
+/// The TTL of the short-lived keys. It is shorter than any restore takes, so these keys must have expired after a
+/// restore.
 const BRIEF_MS: u64 = 15_000;
 
 const LASTING_MS: u64 = 3_600_000;
@@ -30,10 +31,10 @@ pub fn router() -> Result<Router> {
     Ok(Router::new(settings, Timeouts { connect: timeout, response: timeout }))
 }
 
-/// Time for NetworkPolicies to admit a new pod. Connections may be refused until then.
+/// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Waits until NetworkPolicies admit this pod, and loads the router's slot map.
+/// Loads the router's slot map. Retries for a while, since NetworkPolicies may not allow this pod's traffic yet.
 pub async fn admitted(router: &Router) -> Result<()> {
     let until = tokio::time::Instant::now() + ADMITTED_WITHIN;
     loop {
@@ -44,8 +45,8 @@ pub async fn admitted(router: &Router) -> Result<()> {
     }
 }
 
-/// Writes a cycle's keys and deletes those that only the previous cycle has. Waits until one replica of each shard has
-/// them too, if there are replicas.
+/// Writes the dataset. A *cycle* is one numbered version of it. Keys that only the previous cycle has are deleted. Then
+/// waits up to four seconds on each shard for a replica to confirm the writes.
 pub async fn fill(prefix: &str, cycle: u32) -> Result<()> {
     let router = router()?;
     admitted(&router).await?;

@@ -1,5 +1,5 @@
-//! Asks one Redis, Valkey or Sentinel server for its role, peers and persistence settings. Outside a cluster, the user
-//! needs to be allowed only `INFO`.
+//! Asks one Redis, Valkey or Sentinel server for its role, peers and persistence settings. For a server that is not
+//! part of a Redis Cluster, the Redis user needs permission only for `INFO`.
 
 use super::cluster_view::fields;
 use super::link::{RedisSettings, Timeouts};
@@ -38,7 +38,8 @@ async fn server(connection: &mut MultiplexedConnection, info: &BTreeMap<&str, &s
     let is_synced = setting(connection, "appendfsync").await.as_deref() != Some("no");
     let saves = setting(connection, "save").await.is_some_and(|points| !points.is_empty());
     let timeout_ms = setting(connection, "cluster-node-timeout").await.and_then(|timeout| timeout.parse::<u64>().ok());
-    // Sentinels find each other on this channel of the servers that they watch.
+    // A Sentinel subscribes to this channel on each server that it watches, so a subscriber shows that this server is
+    // watched.
     let subscribed = ask::<(String, u64)>(connection, "PUBSUB NUMSUB __sentinel__:hello").await;
     Ok(json!({
         "server_id": info.get("run_id"),

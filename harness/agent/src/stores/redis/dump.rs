@@ -16,7 +16,7 @@ use crate::output;
 /// Number of keys per pipeline.
 const BATCH: usize = 200;
 
-/// Prints every key below the prefixes.
+/// Prints the type, digest and expiry of every key that begins with one of the prefixes.
 pub async fn dump(prefixes: &[String]) -> Result<()> {
     let router = router()?;
     router.refresh().await?;
@@ -60,7 +60,8 @@ async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Ve
     }
 }
 
-/// Reads a batch of keys. A key that expires or is deleted between the two queries is omitted.
+/// Reads a batch of keys. The types are queried first and then the values. A key that expires or is deleted in between
+/// is omitted.
 async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[String]) -> Result<Vec<(String, Key)>> {
     // Before Redis 7, a server reports only a key's remaining TTL, not the time at which it expires.
     let is_absolute = redis::cmd("PEXPIRETIME").arg(keys.first()).exec_async(connection).await.is_ok();
@@ -122,7 +123,7 @@ fn read_commands(kind: &str, key: &str) -> Option<Vec<Cmd>> {
     }
 }
 
-/// `None` if the key no longer exists.
+/// Returns the digest of the replies that read one key, or `None` if the key no longer exists.
 fn digest(kind: &str, answers: impl Iterator<Item = Value>) -> Option<String> {
     let mut summary = Summary::default();
     let mut gone = false;
@@ -144,8 +145,8 @@ fn digest(kind: &str, answers: impl Iterator<Item = Value>) -> Option<String> {
     (!gone).then(|| summary.finish())
 }
 
-/// Removes `entries-read` and `lag` from `XINFO GROUPS` output. Group reads reach replicas and the AOF as `XCLAIM`,
-/// which omits these counters, so they differ after a failover or restart.
+/// Removes `entries-read` and `lag` from `XINFO GROUPS` output. Redis propagates an `XREADGROUP` to replicas and to the
+/// append-only file as `XCLAIM`, which omits these counters, so the counters differ after a failover or restart.
 fn without_counts(parts: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
     let mut kept = Vec::new();
     let mut parts = parts.into_iter();

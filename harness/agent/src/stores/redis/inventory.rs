@@ -1,4 +1,5 @@
-//! The inventory of a Redis: the key spaces of each database, summed over all shards.
+//! Lists the application's data in Redis. The keys of each database are grouped by common prefix into *key spaces*,
+//! whose sizes are summed over all shards.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -14,8 +15,8 @@ use super::dataset::{admitted, router};
 /// Keys per `SCAN`. Each page blocks the server for a few milliseconds.
 const PAGE: usize = 2000;
 
-/// For each type of collection: its name, the command that returns its length, and substrings that identify the
-/// commands that remove entries from it.
+/// Each entry has a type of collection, the command that returns its length, and parts of the names of the commands
+/// that remove its elements. For example, `lpop` matches both `LPOP` and `BLPOP`.
 const COLLECTIONS: [(&str, &str, &[&str]); 5] = [
     ("list", "LLEN", &["lpop", "rpop", "lmove", "lmpop", "lrem", "ltrim"]),
     ("set", "SCARD", &["spop", "srem", "smove"]),

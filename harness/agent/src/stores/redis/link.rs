@@ -45,11 +45,11 @@ pub struct RedisSettings {
     pub sentinels: Vec<String>,
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
-    /// The credentials that [`Self::open`] uses.
+    /// The credentials that the harness has found. Callers pass one set of them to [`Self::open`].
     pub credentials: ClientCredentials,
 }
 
-/// How long connecting, and waiting for one answer, may take.
+/// The timeouts for connecting and for each response.
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
     pub connect: Duration,
@@ -57,8 +57,8 @@ pub struct Timeouts {
 }
 
 impl RedisSettings {
-    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`, which `get`
-    /// looks up.
+    /// Reads the settings from the variables `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`,
+    /// `REDIS_PASSWORD` and `REDIS_TLS_*`. `get` looks up a variable.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`].
@@ -90,7 +90,7 @@ impl RedisSettings {
         self.tls.is_some() || self.url.starts_with("rediss://")
     }
 
-    /// What the redis crate needs to reach one node, named as `host:port`.
+    /// Returns the connection parameters for the node at `address`, which has the form `host:port`.
     ///
     /// # Errors
     /// The address is invalid.
@@ -99,7 +99,7 @@ impl RedisSettings {
         self.with_password(&format!("{scheme}://{address}"))
     }
 
-    /// What the redis crate needs to reach the single server that the URL names.
+    /// Returns the connection parameters for the single server that `url` names.
     ///
     /// # Errors
     /// The URL is invalid.
@@ -128,7 +128,8 @@ impl RedisSettings {
         client.context("the redis client could not be set up")
     }
 
-    /// Opens a dedicated connection to one node, with credentials that take precedence over these settings.
+    /// Opens a dedicated connection to one node. The user, password and TLS settings of `credentials` override those of
+    /// `self`.
     ///
     /// # Errors
     /// Connecting failed or timed out, or the credentials were refused.
@@ -141,7 +142,8 @@ impl RedisSettings {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(timeouts.connect))
             .set_response_timeout(Some(timeouts.response));
-        // The crate's own timeout covers TCP only.
+        // The redis crate's connect timeout covers only the TCP connection, so limit the TLS handshake and the login
+        // too.
         tokio::time::timeout(timeouts.connect, self.log_in(node, credentials, config))
             .await
             .map_err(|_| anyhow!("{node} cannot be connected to within {:?}", timeouts.connect))?
@@ -214,10 +216,11 @@ pub enum Link {
 }
 
 impl Link {
-    /// Sends the commands of `pipeline`, which all use `key`, back to back on one connection to the node that owns it.
+    /// Sends the commands of `pipeline` back to back, on one connection to the node that owns `key`. All commands must
+    /// use that key.
     ///
     /// # Errors
-    /// The first error of transport or of a command.
+    /// The connection or a command failed.
     pub async fn on_owner_of(&mut self, key: &str, pipeline: Pipeline) -> RedisResult<Vec<Value>> {
         let count = pipeline.len();
         match self {

@@ -64,7 +64,8 @@ pub(super) async fn run(command: Command) -> Result<()> {
     match command {
         Command::Inventory(_) => output::json(&inventory::read().await?),
         Command::Fill { cycle } => dataset::fill(&prefixed(OWN.trim_end_matches(':'))?, cycle).await,
-        // The `*` also matches keys that were written under the key prefix of other credentials.
+        // The leading `*` matches any key prefix, since the dataset may have been written with credentials that require
+        // another prefix than the current ones.
         Command::Dump { prefix } => dump::dump(&[vec![format!("*{OWN}")], prefix].concat()).await,
         Command::Wipe => dataset::wipe().await,
         Command::Describe { address } => output::json(&super::closed::or_closed(describe::describe(&address).await)?),

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Writes to every primary. If `members` is not empty, writes nothing unless every primary is one of them, since
-/// Sentinels and cluster nodes may advertise any address.
+/// Writes to every primary. If `members` is not empty, first checks that every primary is one of these servers.
+/// Sentinels and cluster nodes may advertise any address, even that of a server outside the deployment.
 pub async fn probe(members: &[String]) -> Result<()> {
     let router = router().await?;
     let map = router.map();

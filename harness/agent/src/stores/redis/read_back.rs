@@ -15,11 +15,11 @@ use crate::client::recorder::Recorder;
 /// Number of keys per pipeline.
 const BATCH: usize = 200;
 
-/// Reads every key in the history, and any other key that matches this client instance's pattern. Retries until
-/// `timeout`.
+/// Records the final value of every key that the history has a write for. Also records keys that have this client's
+/// prefix, but that it never wrote. Retries until `timeout`.
 ///
 /// # Errors
-/// Some keys could not be read in time; the history then holds a failed dump.
+/// Some keys could not be read in time. The failure is also recorded in the history.
 pub async fn dump(router: &Router, prefix: &str, recorder: &Recorder, timeout: Duration) -> Result<()> {
     let deadline = Instant::now() + timeout;
     match read_all(router, prefix, recorder, deadline).await {
@@ -45,7 +45,8 @@ async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: 
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
-    // Only this instance's keys: an earlier instance's history may be gone.
+    // Look for unexpected keys only under this instance's id. The history from before a restart of the client may be
+    // gone, and the keys from that time would then look unexpected.
     let pattern = format!("{prefix}:{}:*", recorder.client());
     loop {
         match unexpected_keys(router, &pattern, &written).await {
@@ -144,7 +145,7 @@ async fn read_from(
     }
 }
 
-/// Keys that fit the pattern and were never written.
+/// Returns the keys that match `pattern` but are not in `written`, with their values.
 async fn unexpected_keys(
     router: &Router,
     pattern: &str,

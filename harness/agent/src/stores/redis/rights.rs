@@ -1,5 +1,5 @@
-//! Tests what a set of credentials is allowed to do on a Redis or a Sentinel. Redis checks permissions first, so this
-//! also works on a replica and on a node that does not own the key.
+//! Tests what a set of credentials is allowed to do on a Redis or a Sentinel. Redis checks permissions before anything
+//! else, so this also works on a replica and on a node that does not own the key.
 
 use std::net::SocketAddr;
 
@@ -29,7 +29,7 @@ impl Trial for CredentialsTrial {
             extent(connection, &["INFO server"], &["CONFIG GET dir", "CLUSTER NODES", "SENTINEL MASTERS"]).await?;
         let mut writes = Err(anyhow!("no key was tried"));
         for prefix in prefixes {
-            // The key does not exist, so nothing changes.
+            // These commands change nothing: the key does not exist, and `SET … XX` only overwrites existing keys.
             let key = format!("{prefix}gauntlet:absent");
             let [set, get, delete] = [format!("SET {key} 1 XX"), format!("GET {key}"), format!("DEL {key}")];
             writes = extent(connection, &[&set, &get, &delete, "SCAN 0 COUNT 1"], &["WAIT 0 1"]).await?;
@@ -48,8 +48,9 @@ fn refusal(error: anyhow::Error) -> Refusal {
     if error.downcast_ref().is_some_and(is_answer) { Refusal::Credentials(error) } else { Refusal::Connection(error) }
 }
 
-/// Tries the commands. The result is `Fully` if all are allowed, `Partly` if only a `useful` one is denied, and the
-/// inner error if a `needed` one is denied.
+/// Sends the commands, to see which of them the user may run. The inner result is `Fully` if all are allowed, `Partly`
+/// if only a `useful` one is denied, and an error if a `needed` one is denied. The outer error means that the
+/// connection failed or the user is not logged in.
 async fn extent(
     connection: &mut MultiplexedConnection,
     needed: &[&str],

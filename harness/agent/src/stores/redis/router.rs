@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 use super::sentinel::{self, Watched};
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
-/// How long to wait after the first response for nodes that may have a newer view.
+/// After the first node has returned its slot map, the other nodes get this long to return a newer one.
 const LATE_ANSWER_WAIT: Duration = Duration::from_millis(300);
 
 /// Slots `from..=to` and the node that owns them, as `host:port`.
@@ -59,7 +59,7 @@ impl SlotMap {
     }
 }
 
-/// Routes by slot. Cheap to clone.
+/// Finds the node that owns a slot, and connects to nodes. Clones share the slot map.
 #[derive(Clone)]
 pub struct Router {
     settings: RedisSettings,
@@ -197,8 +197,8 @@ impl Router {
     }
 
     /// Like [`Self::connect`], but for the commands `INFO` and `CONFIG`, which the user that writes is often not
-    /// allowed to run. Uses the *observer's* credentials, if there are any. These are the credentials with the most
-    /// access to the server's status.
+    /// allowed to run. Uses the *observer's* credentials if there are any: of all credentials that the harness found,
+    /// those with the most access to the server's status.
     ///
     /// # Errors
     /// Connecting failed or timed out.
@@ -247,7 +247,7 @@ fn single_address(url: &str) -> Result<String> {
     }
 }
 
-/// Parses the reply to `CLUSTER SLOTS`. A node that announces no endpoint gets the queried host.
+/// Parses the reply to `CLUSTER SLOTS`. If the reply has no host name for an owner, `queried_host` is used.
 pub fn ranges(slots: &Value, queried_host: &str) -> Result<Vec<Range>> {
     let Value::Array(entries) = slots else { bail!("CLUSTER SLOTS did not return a list") };
     entries.iter().map(|entry| range(entry, queried_host)).collect()

@@ -5,9 +5,9 @@ use anyhow::{Context, Result, bail};
 use gauntlet_core::credentials::Credentials;
 use std::collections::HashMap;
 
-/// One Sentinel's view.
+/// What one Sentinel reports about the primary that it watches.
 pub struct Watched {
-    /// `host:port`
+    /// The address of the primary, as `host:port`.
     pub primary: String,
     /// The configuration epoch, which increases with every failover.
     pub epoch: u64,

@@ -35,15 +35,15 @@ pub struct NatsConfig {
     /// The stream, created if missing, and the subject to publish to.
     pub stream: String,
     pub subject: String,
-    /// Concurrent publishes: one per worker.
+    /// The number of workers that publish. Each has one message in flight at a time.
     pub workers: u32,
     /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
     /// consumed.
     pub consumer: Option<String>,
     /// The servers in the order in which they are tried. Defaults to the order in `NATS_URL`.
     pub order: Vec<String>,
-    /// The number of servers, set only for NATS without JetStream. In that case, `subject` is used and the stream
-    /// settings are ignored.
+    /// The number of servers, set only for NATS without JetStream. The client then only checks that messages on
+    /// `subject` are delivered, and ignores the settings for streams.
     pub core_servers: Option<usize>,
 }
 
@@ -69,7 +69,7 @@ pub struct NatsClient {
     jetstream: Mutex<Option<jetstream::Context>>,
 }
 
-/// Takes the servers from the environment.
+/// Creates the client for JetStream, or for core NATS if `core_servers` is set. The servers come from the environment.
 ///
 /// # Errors
 /// The settings are invalid.
@@ -162,7 +162,7 @@ impl Client for NatsClient {
     }
 }
 
-/// One sequential worker.
+/// A worker that publishes one message at a time.
 struct Publisher {
     client: Arc<NatsClient>,
     recorder: Arc<Recorder>,
@@ -200,7 +200,8 @@ impl Publisher {
             let sent = self.js.send_publish(self.client.config.subject.clone(), message).await?;
             sent.await
         };
-        // The ack timeout does not cover a connection whose send buffer is full.
+        // Add an outer timeout, because the library's ack timeout does not apply while the connection's send buffer is
+        // full.
         match tokio::time::timeout(self.client.op_timeout * 2, acknowledged).await {
             Ok(Ok(ack)) => match stored(ack) {
                 Ok(ack) => Completion::ok(Reply::Publish { sequence: ack.sequence, duplicate: ack.duplicate }),

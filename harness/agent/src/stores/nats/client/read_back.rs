@@ -25,12 +25,12 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// Reads the stream from its first sequence to its last. `timeout` applies to each request, so a long stream may take
 /// longer and one lost response does not discard progress.
 ///
-/// A server that has just restarted may report a last sequence below that of the last acknowledged message. It is then
-/// asked again, for as long as its response may be stale. A stream that is still not found after `timeout` counts as
+/// A server that has just restarted may report a last sequence below that of the last acknowledged message. In that
+/// case the request is repeated for up to [`STALE_ANSWERS`]. A stream that is still not found after `timeout` counts as
 /// empty.
 ///
 /// # Errors
-/// Not all of it could be read; the history then holds a failed dump.
+/// The stream could not be read completely. The failure is also recorded in the history.
 pub async fn dump(client: &NatsClient, name: &str, recorder: &Recorder, timeout: Duration) -> Result<()> {
     let dump = Dump::Stream { stream: name.into() };
     match read_all(client, name, recorder, timeout).await {
@@ -87,7 +87,7 @@ async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
         opened => opened?,
     };
     let state = &stream.cached_info().state;
-    // An empty stream has a last sequence below its first.
+    // For an empty stream this range is empty, since its last sequence is below its first.
     let sequences = stream::iter(state.first_sequence..=state.last_sequence);
     let gaps = &Gaps::new(state.first_sequence, state.last_sequence, state.messages);
     let read_or_retry = move |sequence: u64| async move {
@@ -111,7 +111,8 @@ async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
     Ok(count)
 }
 
-/// Decides whether "no message found" is final. A server that has just restarted may answer from its old state.
+/// Decides whether to believe a server that finds no message at a sequence number. A server that has just restarted may
+/// answer from its old state.
 struct Gaps {
     /// Whether the stream's own state reports gaps, by having fewer messages than sequence numbers.
     is_reported: bool,
@@ -124,15 +125,15 @@ impl Gaps {
         Self { is_reported: messages < sequences, first_seen: OnceLock::new() }
     }
 
-    /// Whether a message that was not found at `now` counts as missing: the stream reports gaps,
-    /// or the first gap was seen longer ago than a stale response lasts.
+    /// Whether a message that was not found at `now` counts as missing. It does if the stream itself reports gaps, or
+    /// if [`STALE_ANSWERS`] has passed since the first time that a message was not found.
     fn is_confirmed(&self, now: Instant) -> bool {
         self.is_reported || now >= *self.first_seen.get_or_init(|| now) + STALE_ANSWERS
     }
 }
 
-/// The clients whose messages the history covers. Messages from other clients, or from an earlier instance whose
-/// history is gone, count as neither lost nor phantom.
+/// Returns the ids of the clients that appear in the history. Messages from any other client, such as an earlier
+/// instance whose history is gone, are ignored. Otherwise they would look like messages that nobody published.
 fn clients(recorder: &Recorder) -> Result<BTreeSet<String>> {
     let history = recorder.history().context("the history cannot be read")?;
     let known = history.attempts.into_iter().map(|attempt| attempt.client);

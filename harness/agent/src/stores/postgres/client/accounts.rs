@@ -22,11 +22,11 @@ pub const ACCOUNTS: u32 = 8;
 /// The initial balance of each account.
 pub const BALANCE: i64 = 1000;
 
-/// `idle_in_transaction_session_timeout`, in milliseconds. A partitioned server does not notice that its client is
-/// gone, and would keep the locks.
+/// `idle_in_transaction_session_timeout`, in milliseconds. Without it, a server that a partition has cut off from the
+/// client would keep the locks of the client's open transaction.
 const IDLE_TIMEOUT_MS: u64 = 5000;
 
-/// One sequential worker.
+/// A worker that alternates between making a transfer and reading the total of all balances.
 pub struct AccountWorker {
     client: Arc<PostgresClient>,
     recorder: Arc<Recorder>,

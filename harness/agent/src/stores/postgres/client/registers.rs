@@ -29,7 +29,7 @@ impl RegisterWorker {
         Self { client: client.clone(), recorder: recorder.clone(), register }
     }
 
-    /// Runs the writer and the reader, as separate processes in the history.
+    /// Runs the writer and the reader. `writer` and `reader` are the numbers that identify them in the history.
     pub async fn run(self, [writer, reader]: [u32; 2], running: CancellationToken) -> Result<()> {
         tokio::try_join!(self.run_writer(writer, &running), self.run_reader(reader, &running))?;
         Ok(())

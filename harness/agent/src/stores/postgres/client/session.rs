@@ -21,7 +21,8 @@ impl<'a> Session<'a> {
         Self { client, connection: None, has_logged_in: false }
     }
 
-    /// Sends one statement. `reply` makes the reply from the first column of its rows.
+    /// Sends one statement. If it succeeds, `reply` gets the first column of the returned rows, and builds the reply to
+    /// record in the history.
     pub async fn execute(&mut self, statement: &str, reply: impl FnOnce(Vec<String>) -> Reply) -> Completion {
         let connection = match self.take().await {
             Ok(connection) => connection,
@@ -31,10 +32,12 @@ impl<'a> Session<'a> {
         self.finish(connection, answer.map(|answer| answer.map(|messages| reply(values(&messages))))).await
     }
 
-    /// The connection, for one operation.
+    /// Takes the connection out of the session for one operation, and connects first if needed. Hand the connection
+    /// back with [`Self::finish`].
     ///
     /// # Errors
-    /// No connection could be opened, so the operation was never sent. The error is its failed completion.
+    /// No connection could be opened, so the operation was never sent. The error is the completion to record for the
+    /// operation.
     pub async fn take(&mut self) -> Result<Connection, Completion> {
         if let Some(connection) = self.connection.take().filter(|connection| !connection.is_closed()) {
             return Ok(connection);
@@ -63,7 +66,8 @@ impl<'a> Session<'a> {
             }
             Ok(Err(error)) if is_refusal(&error) => {
                 if error.code() == Some(&SqlState::UNDEFINED_TABLE) {
-                    // The final read will show the lost rows. Recreate the table to test whether new rows persist.
+                    // A table is gone, and the final read will report its rows as lost. Create it again, to test
+                    // whether new rows persist.
                     let _ = timeout(self.client.op_timeout, self.client.create_tables(&connection)).await;
                 }
                 // A replica rejects writes. A new connection may reach the primary.
@@ -92,7 +96,8 @@ pub fn values(messages: &[SimpleQueryMessage]) -> Vec<String> {
     messages.iter().filter_map(value).collect()
 }
 
-/// Whether the server rejected the statement. A server that closes the connection may have committed first.
+/// Whether the server rejected the statement, so that it had no effect. A `FATAL` error or a closed connection does not
+/// count, since the server may have committed first.
 fn is_refusal(error: &Error) -> bool {
     error.as_db_error().is_some_and(|error| error.severity() == "ERROR")
 }
