@@ -1,4 +1,4 @@
-//! Formats of the Kubernetes API that both the harness and the embedded cluster read: pure functions.
+//! Pure functions that parse the formats of the Kubernetes API that both the harness and the embedded cluster read.
 //!
 //! - [`pattern`]: names in which `*` stands for anything
 //! - [`quantity`]: amounts such as `100m` and `20Gi`

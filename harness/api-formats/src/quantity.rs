@@ -1,16 +1,18 @@
 //! Resource quantities such as `100m`, `128Mi` and `20Gi`.
 //!
-//! Amounts are whole billionths of the unit. Smaller ones round up, as in `k8s.io/apimachinery/pkg/api/resource`.
+//! An amount is stored as an integer number of billionths of its unit. Anything finer is rounded up, as in
+//! `k8s.io/apimachinery/pkg/api/resource`.
 
 use serde_json::Value;
 use std::fmt;
 
-/// The cores, bytes or count that a text stands for; `None` if it is no quantity.
+/// Parses a quantity into a number, such as 0.1 for `100m` or 1024 for `1Ki`. Returns `None` if the text is not a
+/// quantity.
 pub fn parse(text: &str) -> Option<f64> {
     Quantity::parse(text).map(Quantity::as_f64)
 }
 
-/// As [`parse`], for a field of an object.
+/// As [`parse`], for a JSON string or number.
 pub fn amount(value: &Value) -> Option<f64> {
     Quantity::from_json(value).map(Quantity::as_f64)
 }
@@ -26,7 +28,8 @@ const NANOS_PER_UNIT: i128 = 1_000_000_000;
 /// As in Kubernetes, values are capped at 64 bits, so sums of quantities cannot overflow.
 const MAX_NANOS: i128 = i64::MAX as i128 * NANOS_PER_UNIT;
 
-/// An amount together with the format it was written in, which its canonical text keeps.
+/// An amount, together with the notation in which it was written: decimal (`1k`), binary (`1Ki`) or exponential
+/// (`1e3`). It is displayed in the same notation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quantity {
     nanos: i128,
@@ -47,7 +50,7 @@ const DECIMAL: [(&str, i32); 10] =
 impl Quantity {
     pub const ZERO: Self = Self { nanos: 0, format: Format::DecimalSi };
 
-    /// A count of whole units, written in decimal.
+    /// Returns a quantity of whole units, in decimal notation.
     pub fn whole(units: i64) -> Self {
         Self { nanos: i128::from(units) * NANOS_PER_UNIT, format: Format::DecimalSi }
     }
@@ -77,7 +80,7 @@ impl Quantity {
         Some(Self { nanos: decimal(exponent)?, format: Format::Exponent })
     }
 
-    /// A field of an object: a text, or a bare number.
+    /// Parses a JSON string or number.
     pub fn from_json(value: &Value) -> Option<Self> {
         match value {
             Value::String(text) => Self::parse(text),
@@ -138,7 +141,7 @@ fn scale(number: &str, exponent: i32, factor: i128) -> Option<i128> {
     Some(sign * scaled.min(MAX_NANOS))
 }
 
-/// The canonical form: the largest suffix that leaves a whole number.
+/// Writes the canonical form, which has the largest suffix that leaves a whole number: `1.5Gi` becomes `1536Mi`.
 impl fmt::Display for Quantity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.nanos == 0 {

@@ -14,7 +14,8 @@ pub fn hosts(service: &Value) -> Vec<String> {
     words.map(|word| word.trim_end_matches('.').to_lowercase()).collect()
 }
 
-/// How closely a Service's domains match a name; `None` if none matches. DNS resolves the name to the Service with the
+/// Returns how specifically a Service replaces the host `name`: the length of its longest matching domain, not counting
+/// `*`. Returns `None` if no domain matches. If several Services match, DNS resolves the name to the one with the
 /// highest value.
 pub fn closeness(service: &Value, name: &str) -> Option<usize> {
     let name = name.trim_end_matches('.').to_lowercase();
@@ -23,7 +24,8 @@ pub fn closeness(service: &Value, name: &str) -> Option<usize> {
 }
 
 /// The part of `name` before `domain`: empty for the domain itself, and `None` for a name outside of the domain. A `*`
-/// in the domain matches the rest of its label.
+/// in the domain matches the rest of its label. For example, the name `dumps.s3-eu.example` and the domain
+/// `s3*.example` give `dumps`.
 pub fn subdomain<'a>(name: &'a str, domain: &str) -> Option<&'a str> {
     domain.rsplit('.').try_fold(name, |name, wanted| {
         let (rest, label) = name.rsplit_once('.').unwrap_or(("", name));

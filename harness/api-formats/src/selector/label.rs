@@ -33,12 +33,13 @@ impl LabelSelector {
         Some(Self { requirements })
     }
 
-    /// The map form: `spec.selector` of Services and `nodeSelector`.
+    /// Parses a plain map of labels, such as a Service's `spec.selector` or a pod's `nodeSelector`.
     pub fn from_map(map: &Value) -> Self {
         Self { requirements: equalities(map) }
     }
 
-    /// The string form of `labelSelector=`. Errors are worded as in k8s.io/apimachinery/pkg/labels.
+    /// Parses the string form, such as `app=web,tier in (a, b)`, which the query parameter `labelSelector` has. Errors
+    /// are worded as in k8s.io/apimachinery/pkg/labels.
     pub fn parse(text: &str) -> Result<Self, String> {
         Parser::new(text).selector().map(|requirements| Self { requirements })
     }
@@ -64,9 +65,9 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 fn equalities(map: &Value) -> Vec<Requirement> {
     let requirement = |(key, value): (&String, &Value)| match value.as_str() {
         Some(text) => Requirement::In(key.clone(), vec![text.to_owned()]),
-        // The API server refuses a selector value that is not a string. The manifest's pod template has the same
-        // invalid value, so its pods count as lacking the label. Match those pods, to avoid a second finding for the
-        // same error.
+        // A value that is not a string, as in `version: 1`, is invalid. The manifest's pod template normally has the
+        // same invalid label, which is ignored, so its pods lack that label. Select those pods anyway, so that the
+        // mistake is not reported a second time as a selector that matches nothing.
         None => Requirement::DoesNotExist(key.clone()),
     };
     map.as_object().into_iter().flatten().map(requirement).collect()

@@ -1,4 +1,4 @@
-//! Label selectors: the string form of requests and the object form of specs.
+//! Label selectors, both as strings in API requests (`app=web`) and as objects in manifests (`matchLabels`).
 
 mod label;
 mod parser;
@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
-/// The labels of an object, or those that it must have.
+/// A map from label keys to values.
 pub type Labels = BTreeMap<String, String>;
 
 /// Whether the label selector of a manifest matches these labels. A missing selector counts as empty, and matches all
@@ -20,7 +20,7 @@ pub fn selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) 
     !selector.is_object() || LabelSelector::from_object(Some(selector)).is_some_and(|parsed| parsed.matches(labels))
 }
 
-/// As [`selects`], for the selector of a typed object.
+/// As [`selects`], for a selector that is a Rust struct instead of JSON.
 pub fn matches(selector: &impl Serialize, labels: &Labels) -> bool {
     serde_json::to_value(selector).is_ok_and(|selector| selects(&selector, labels))
 }

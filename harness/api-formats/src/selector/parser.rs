@@ -1,4 +1,4 @@
-//! The string form of label selectors. Errors are worded as in k8s.io/apimachinery/pkg/labels.
+//! Parses the string form of label selectors. Errors are worded as in k8s.io/apimachinery/pkg/labels.
 
 use std::collections::VecDeque;
 
@@ -6,14 +6,14 @@ use super::requirement::Requirement;
 
 const SYMBOLS: [&str; 9] = ["==", "!=", "=", "!", ",", "(", ")", ">", "<"];
 
-/// The token that follows the last one.
+/// The token that the parser returns at the end of the input.
 const END: &str = "";
 
 fn is_word(token: &str) -> bool {
     token != END && !SYMBOLS.contains(&token)
 }
 
-/// The tokens that are left.
+/// A parser, which holds the tokens that it has not consumed yet.
 pub(super) struct Parser<'a>(VecDeque<&'a str>);
 
 impl<'a> Parser<'a> {
@@ -78,7 +78,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The value of an equality, which may be empty.
+    /// Parses the value after an operator such as `=`. The value may be empty, as in `app=`.
     fn value(&mut self) -> Result<String, String> {
         if self.ends_requirement() {
             return Ok(String::new());
