@@ -16,7 +16,7 @@ const MAX_BYTES: u64 = 512 << 20;
 
 const XZ_MEMORY_KIB: u32 = 256 << 10;
 
-/// The files in the output of the agent's `dataset pack`.
+/// Decodes the files in the line that `agent dataset pack` prints: a compressed `tar` archive in Base64.
 pub fn from_line(line: &str) -> Result<Files, Error> {
     let doing = || "cannot read the files that the agent has sent";
     let bytes = STANDARD.decode(line.trim()).with_context(doing)?;
@@ -24,7 +24,7 @@ pub fn from_line(line: &str) -> Result<Files, Error> {
     extract_tar(MultiGzDecoder::new(bytes.as_slice()), "", &mut bytes_left).with_context(doing)
 }
 
-/// The input of the agent's `dataset unpack`.
+/// Encodes files as the line that `agent dataset unpack` reads.
 pub fn to_line(files: &Files) -> Result<String, Error> {
     packed(files).map(|bytes| STANDARD.encode(bytes)).with_context(|| "cannot pack the dump")
 }
@@ -48,8 +48,8 @@ pub struct Unpacked {
     pub refused: Vec<(String, NotRestored)>,
 }
 
-/// Joins the parts of split files, then decompresses and extracts them recursively. `is_dump` says whether some bytes
-/// are the start of a dump.
+/// Joins the parts of split files, then decompresses and extracts them recursively. `is_dump` says whether a file
+/// begins like a database dump, which helps to recognise the first part of a split file.
 pub fn unpack(mut layer: Files, is_dump: &dyn Fn(&[u8]) -> bool) -> Unpacked {
     let mut unpacked = Unpacked::default();
     let mut bytes_left = MAX_BYTES;
@@ -117,7 +117,8 @@ fn extract_tar(archive: impl Read, directory: &str, bytes_left: &mut u64) -> io:
     Ok(files)
 }
 
-/// Reads a stream to its end, and subtracts its size from `bytes_left`. Fails with `OutOfMemory` if it is larger.
+/// Reads a stream to its end, and subtracts its size from `bytes_left`. Fails with `OutOfMemory` if the stream has more
+/// than `bytes_left` bytes.
 fn read(stream: impl Read, bytes_left: &mut u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     stream.take(*bytes_left + 1).read_to_end(&mut bytes)?;
