@@ -1,7 +1,8 @@
-//! The node agent's protocol: operations on pods that the Kubernetes API does not offer.
+//! The protocol between the harness and a node agent. A node agent runs on a node, and performs operations on pods that
+//! the Kubernetes API does not offer.
 //!
-//! Each request and each response is one line of JSON. Every request also renews the lease: an agent that receives no
-//! request before its lease expires heals all its faults by itself.
+//! Each request and each response is one line of JSON. The agent's faults are held under a lease, which every request
+//! renews. If the lease expires, for example because the harness has died, the agent heals all its faults by itself.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,9 +12,10 @@ use serde::{Deserialize, Serialize};
 pub enum Request {
     /// Only renew the lease.
     Renew,
-    /// Kill a container's processes, and pause those that are started in their place.
+    /// Kill a container's processes, and keep the container down by pausing the processes that the kubelet restarts.
     Crash(Container),
-    /// Resume the processes started in the meantime; [`Response::NotInEffect`] if the container was not kept down.
+    /// Undo a `Crash` by resuming the paused processes. The response is [`Response::NotInEffect`] if the container was
+    /// not being kept down.
     Release(Container),
     /// Report the state of a container's processes.
     Look(Container),
@@ -23,7 +25,7 @@ pub enum Request {
     Restore { id: String },
     /// Report a fault's packet counters.
     Count { id: String },
-    /// The rules and routes of the node's own network.
+    /// Report the packet filter rules and routes of the node's own network.
     Network,
     /// Try a connection from within a pod's network.
     Dial { pod: String, address: String, within_ms: u64 },

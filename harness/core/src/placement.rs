@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-/// The nodes of each workload's pods, sorted, by `namespace/name`.
+/// Maps each workload's `namespace/name` to the sorted names of the nodes on which its pods run.
 pub type Placement = BTreeMap<String, Vec<String>>;
 
 /// The characters that encode the worker nodes, in order. Any other node is `0`.
@@ -19,8 +19,8 @@ pub fn encode(placement: &Placement, workers: &[String]) -> String {
     placement.values().map(|nodes| nodes.iter().map(digit).collect::<String>()).collect::<Vec<_>>().join(".")
 }
 
-/// The workloads whose placement differs from `earlier`, with their earlier and current nodes. `None` if `earlier` has
-/// other workloads.
+/// Compares `now` with `earlier`, which is a result of [`encode`]. Returns the workloads whose pods are on different
+/// nodes, each with its earlier and its current nodes. Returns `None` if the number of workloads differs.
 pub fn differences(earlier: &str, now: &Placement, workers: &[String]) -> Option<BTreeMap<String, [Vec<String>; 2]>> {
     let encoded = encode(now, workers);
     if earlier.split('.').count() != encoded.split('.').count() {

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-/// One error in a file. Displayed as `file:line:column: message`, with the suggestion kept apart for a line of its own.
+/// One error in a file. It is displayed as `file:line:column: message`, without the suggestion, which [`Problems`]
+/// prints on the next line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     pub file: String,

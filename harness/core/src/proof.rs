@@ -1,4 +1,4 @@
-//! Proofs that a fault took effect, that it was healed, or that the control was clean.
+//! Proofs that a fault took effect, that it was healed, or that the clients had no errors before it was injected.
 
 use crate::finding::Finding;
 use crate::findings;

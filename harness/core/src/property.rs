@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 findings! {
-    /// The labels of all properties that were compared, and the differences for those that are not as promised.
+    /// The result of comparing properties with a contract. `properties` names every property that was compared, and
+    /// `differences` describes those that are not as promised.
     #[derive(Debug, Clone, Default, Deserialize)]
     pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared"
         => match differences.is_empty() {
@@ -23,10 +24,10 @@ impl Compared {
     }
 }
 
-/// The value of an object that does not exist, or of a field that is not set.
+/// The text for [`PropertyDifference::found`] if the object does not exist or the field is not set.
 pub const ABSENT: &str = "nothing";
 
-/// The expected value of an object that is missing.
+/// The text for [`PropertyDifference::expected`] if the difference is that a whole object is missing.
 pub const EXISTS: &str = "to exist";
 
 /// A property that is not as promised. Each value is either quoted from a manifest, a contract or a store, or a

@@ -29,7 +29,8 @@ pub enum ResolvedImage {
     Unusable { message: String },
 }
 
-/// One digest of the names and digests of all real images; `None` if there are none.
+/// Returns a single digest that covers the name and digest of every [`ResolvedImage::Real`] image, or `None` if there
+/// is no such image.
 pub fn digest(resolved_images: &ResolvedImages) -> Option<String> {
     let real = resolved_images.iter().filter_map(|(name, resolved)| match resolved {
         ResolvedImage::Real { digest, .. } => Some((name.clone(), digest.clone())),

@@ -62,9 +62,9 @@ pub fn judged_nothing<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>) -> bo
 }
 
 impl ExitCode {
-    /// The exit code of a run. A failed promise takes precedence over an error in another scenario, since it needs
-    /// action. Skips are allowed; the caller decides whether a run that skipped everything passes: see
-    /// [`judged_nothing`].
+    /// Computes the exit code of a run. A failed scenario takes precedence over an error or an inconclusive scenario,
+    /// since the user must act on it. Skipped scenarios count as passed, so a caller that must reject a run in which
+    /// everything was skipped has to check [`judged_nothing`].
     pub fn from_verdicts<'a>(
         verdicts: impl IntoIterator<Item = &'a Verdict>,
         has_error: bool,

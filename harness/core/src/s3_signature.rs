@@ -1,5 +1,5 @@
-//! The signature of a request to S3, in version 4 (AWS documentation, "Create a signed AWS API request"). The harness
-//! signs its own requests with it, and the agent's gateway checks the signatures of backup requests.
+//! AWS Signature Version 4 for requests to S3 (AWS documentation, "Create a signed AWS API request"). The harness uses
+//! it to sign its own requests, and the agent's S3 gateway uses it to verify the requests of backup jobs.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};

@@ -33,13 +33,14 @@ impl ClusterNeed {
 pub struct Info {
     /// `family.name`, for example `redis.failover`.
     pub name: &'static str,
-    /// The name of a group of scenarios, which selects all of them.
+    /// The group to which the scenario belongs. A filter that matches the group's name selects all of its scenarios.
     pub group: Option<&'static str>,
-    /// One sentence: what is done and what must hold.
+    /// One sentence that says what the scenario does and what it expects.
     pub summary: &'static str,
     pub needs: &'static [Capability],
     pub cluster: ClusterNeed,
-    /// The time limit for each subject; past it the verdict is inconclusive.
+    /// The time limit for each subject, such as each store, that the scenario tests. If it is exceeded, the verdict is
+    /// inconclusive.
     pub deadline: HumanDuration,
     /// How long the scenario usually takes for each subject, excluding cluster start-up. Used to balance shards and to
     /// estimate the remaining time.
@@ -48,11 +49,11 @@ pub struct Info {
     pub needs_contract: bool,
     /// Whether the scenario is a smoke test: it is quick, and most broken deployments fail it.
     pub is_smoke_test: bool,
-    /// Whether the scenario is slow. Runs without promises should finish within minutes, so they omit it unless it is
-    /// selected.
+    /// Whether the scenario is slow. A run without any promises from a contract should finish within minutes, so it
+    /// omits a slow scenario unless the user selects it.
     pub takes_long: bool,
-    /// Whether it takes a running cluster to tell if the scenario has anything to test. If such a scenario is also
-    /// slow, runs omit it unless it is selected or checks one of the contract's promises.
+    /// Whether only a running cluster can show if the scenario has anything to test. If `takes_long` is set too, the
+    /// scenario runs only if the user selects it or it checks one of the contract's promises.
     pub is_optional: bool,
     /// Whether the scenario starts Jobs of the deployment that may change external systems. Runs on an existing cluster
     /// omit such a scenario unless it is selected.
@@ -63,8 +64,9 @@ pub struct Info {
     /// Whether the scenario removes the deployment or may change it permanently, so that no other scenario can run on
     /// the cluster afterwards.
     pub spends_deployment: bool,
-    /// Whether availability limits are suspended, because the scenario's faults together may exceed what the limits
-    /// allow for. Requests during the faults are only measured; data and recovery are checked as usual.
+    /// Whether the limits on downtime and failed requests do not apply, because the scenario's faults may overlap and
+    /// cause more downtime than those limits allow for. Requests during the faults are measured but cannot fail a
+    /// check. Data loss and recovery are checked as usual.
     pub suspends_availability: bool,
 }
 
@@ -99,7 +101,7 @@ impl Info {
 pub struct Selection {
     /// A scenario is selected when its name contains any of these, or when there are none.
     pub filters: Vec<String>,
-    /// Filters and skips must be the whole name.
+    /// Whether a pattern in `filters` or `skip` must equal the whole name, instead of being a part of it.
     pub exact: bool,
     pub skip: Vec<String>,
 }

@@ -1,4 +1,5 @@
-//! What a search reports: its progress, each finding, and what its faults have covered.
+//! The data that a search for failing fault schedules reports: its progress, the failures that it found, and which
+//! faults hit which workloads.
 
 use crate::words::plural;
 use serde::{Deserialize, Serialize};

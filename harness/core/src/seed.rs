@@ -12,12 +12,13 @@ use std::ops::RangeInclusive;
 pub struct Seed(pub u64);
 
 impl Seed {
-    /// A seed that is short enough to retype.
+    /// Creates a seed of at most six digits from `number`, so that a user can retype it.
     pub fn short(number: u64) -> Self {
         Self(number % 1_000_000)
     }
 
-    /// An independent seed for one purpose, so that adding a choice somewhere does not change choices elsewhere.
+    /// Derives an independent seed for the purpose that `label` names. Because each purpose has its own seed, adding a
+    /// random choice in one place does not change the choices in others.
     pub fn derive(self, label: &str) -> Self {
         // FNV-1a over the label, mixed with the seed: stable over releases, unlike the standard hasher.
         let hash = label

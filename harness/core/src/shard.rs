@@ -20,8 +20,9 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// This shard's items, in their order. Every shard computes the same split:
-    /// the longest item that is left goes to the shard with the least work so far.
+    /// Returns the items that belong to this shard, in their original order. `expected` estimates how long an item
+    /// takes. Every shard computes the same split, by repeatedly giving the longest remaining item to the shard with
+    /// the least work so far.
     pub fn select<T>(self, items: Vec<T>, expected: impl Fn(&T) -> Duration) -> Vec<T> {
         let mut longest_first: Vec<(Reverse<Duration>, usize)> =
             items.iter().map(expected).map(Reverse).zip(0..).collect();
@@ -78,7 +79,7 @@ pub type Inputs = BTreeMap<String, String>;
 /// Checks that the shards form one complete run. Each shard comes with its directory, for error messages.
 ///
 /// # Errors
-/// Which inputs differ, or which shards are missing or there twice.
+/// A shard is missing or given twice, or the shards disagree on an input or on the number of shards.
 pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), String> {
     let Some((first_directory, first, _)) = shards.first() else { return Err("there is no shard".to_owned()) };
     let mut known: BTreeMap<&String, (&String, &String)> = BTreeMap::new();

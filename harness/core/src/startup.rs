@@ -1,4 +1,4 @@
-//! Why a workload does not start.
+//! Describes why a workload does not start, and builds the messages and hints that report it.
 
 use crate::check::Check;
 use crate::checks::kinds::JOB_ENDS;
@@ -15,11 +15,12 @@ findings! {
         cause: StartupCause,
         /// The last lines of the container's log.
         log: Vec<String>,
-        /// The container exited so early that NetworkPolicies may not have admitted its pod yet.
+        /// The container exited so soon after its start that NetworkPolicies may not yet have allowed its traffic.
         may_be_too_early: bool,
-        /// Delays that affected the pod and may be the cause.
+        /// The simulated delays, such as a slow image pull, that affected the pod and may have caused the failure.
         delays: Vec<Delay>,
-        /// Values that Gauntlet generated for the pod and that may be the cause, as `secret/key` or a whole `secret`.
+        /// The Secret values that Gauntlet generated for the pod and that may have caused the failure. Each is written
+        /// as `SECRET/KEY`, or as `SECRET` for a whole Secret.
         generated: Vec<String>,
     } = "not-started"
         => [detail(pod, container, cause, log), generated_hint(generated), delay_hints(*may_be_too_early, delays)]
@@ -87,11 +88,11 @@ pub enum StartupCause {
         pvc: String,
         /// The pod that holds the volume.
         pod: String,
-        /// The waiting pod is meant to replace the holder in an update.
+        /// Whether the waiting pod was created by a rolling update, to replace the pod that holds the volume.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_update: bool,
     },
-    /// The API refuses the workload's pods.
+    /// The API server refuses to create the workload's pods, for example because of a ResourceQuota.
     PodsRefused {
         message: String,
     },
@@ -145,14 +146,14 @@ pub enum DelayKind {
     ImagePull,
     /// DNS returned a stale cached answer of this age.
     DnsCache,
-    /// NetworkPolicies admitted the pod as a peer this long after its start.
+    /// NetworkPolicies began to allow traffic from the pod only this long after the pod started.
     PolicyAdmission,
-    /// Another pod started later than the one that failed: its node is slower, and waited this long.
+    /// The pod in `of` started after the pod that failed, because its node delayed the start by this long.
     PodStart,
 }
 
-/// The hint for a program that may have given up before NetworkPolicies admitted its pod. It is shown only if no
-/// admission delay was recorded for the pod.
+/// The hint for a program that may have given up before NetworkPolicies began to allow its pod's traffic. It is shown
+/// only if no [`DelayKind::PolicyAdmission`] was recorded for the pod.
 const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; \
                          run it with --ideal to see whether that was the cause";
 

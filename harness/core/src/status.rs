@@ -14,18 +14,18 @@ pub struct Sample {
     pub status: Status,
 }
 
-/// What the members of a store say at one time.
+/// The state of a store at one point in time, as its members report it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Status {
     pub groups: Vec<Group>,
-    /// Why the status is incomplete. This error does not mean that the store is unhealthy.
+    /// The error that kept Gauntlet from getting the complete status. It does not mean that the store is unhealthy.
     pub error: Option<String>,
-    /// For a store with shards: how many of the members that answer see a primary for every slot.
+    /// For a sharded store, the number of responding members that see a primary for every hash slot.
     pub slots: Option<Agreement>,
     /// The members whose certificates lack the name that clients use.
     pub certificates: Vec<NameNotCovered>,
-    /// The servers' settings. This field and the next two may be empty unless they were requested.
+    /// The servers' settings. `settings`, `quorums` and `sentinels` may be empty unless the caller asked for them.
     pub settings: Settings,
     pub quorums: Vec<Quorum>,
     pub sentinels: Vec<Sentinel>,
@@ -45,7 +45,7 @@ pub struct Group {
     pub problem: Option<String>,
 }
 
-/// What the members of a group have in common.
+/// The data that the members of a group replicate.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Holds {
@@ -62,7 +62,7 @@ pub enum Holds {
     TestStream,
     /// A stream of the application, by its name.
     Stream(String),
-    /// The position of a consumer.
+    /// The state of a JetStream consumer, which records how far the consumer has read.
     Consumer,
     /// No data. The group lists all servers of a store that keeps its data in streams.
     Nothing,
@@ -76,7 +76,7 @@ pub struct Member {
     pub role: Role,
     pub health: Health,
     pub position: Option<Position>,
-    /// When the server started. Set only for stores in which a primary must restart to become a replica.
+    /// The server's start time. It is set only for stores in which a primary must restart to become a replica.
     pub started: Option<String>,
 }
 
@@ -102,7 +102,7 @@ pub enum Health {
     Silent(String),
 }
 
-/// A place in the log of a primary.
+/// A position in a primary's replication log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
     /// Identifies the log. A server that starts without data begins a new log.
@@ -121,13 +121,14 @@ pub struct Agreement {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
-    /// After how long the members consider a silent primary failed.
+    /// The time after which the members consider an unresponsive primary to have failed.
     pub detects_after: Option<Duration>,
-    /// How long a primary acknowledges writes that reach no replica; `None` if nothing limits that.
+    /// The time for which a primary that has lost its replicas still acknowledges writes. `None` if there is no limit.
     pub acknowledges_alone_for: Option<Duration>,
-    /// For a store whose commits can wait for replicas.
+    /// The settings of synchronous replication, if the store supports it.
     pub confirmation: Option<Confirmation>,
-    /// The settings that the contract promises, by name and then by pod. A pod that did not answer is left out.
+    /// The actual values of the settings that the contract names, by setting and then by pod. A pod that did not answer
+    /// is left out.
     pub values: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -146,20 +147,21 @@ pub struct Quorum {
     pub needed: usize,
     /// Why that many pods are needed. The text completes the sentence "… are needed, since".
     pub because: String,
-    /// Whether the pods form one cluster that stops without their majority, so that they must have a PDB.
+    /// Whether the pods must have a PodDisruptionBudget, because they form one cluster that stops without a majority.
     pub needs_pdb: bool,
     /// The smallest number of pods whose loss can stop the store, assuming that the lost pods have the most important
     /// roles. `None` if roles do not matter.
     pub critical: Option<usize>,
 }
 
-/// A process that watches the primary, and agrees with others on a failover.
+/// A Redis Sentinel: a process that monitors the primary, and votes with other Sentinels on a failover.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Sentinel {
     pub pod: String,
     pub container: String,
-    /// How many Sentinels a failover needs by its settings; `None` if it does not answer.
+    /// The number of Sentinels that a failover needs, according to this Sentinel's settings. `None` if this Sentinel
+    /// does not answer.
     pub needed: Option<usize>,
     /// Whether this Sentinel can reach as many Sentinels as a failover needs.
     pub has_quorum: bool,
@@ -189,7 +191,7 @@ impl Status {
         self.groups.iter().find(|group| group.name == name)
     }
 
-    /// Why no member has answered; `None` if one has.
+    /// Returns the reason why no member has answered, or `None` if at least one has.
     pub fn silence(&self) -> Option<String> {
         let members = || self.groups.iter().flat_map(|group| &group.members);
         if members().any(|member| !member.is_silent()) {
@@ -199,7 +201,8 @@ impl Status {
         Some(why.unwrap_or_else(|| "no member answers".to_owned()))
     }
 
-    /// The number of members in sync, the primary among them, by the name of each group that has data.
+    /// Returns, for each group that holds data, the group's name and the number of members that have the current data,
+    /// including the primary.
     pub fn copies(&self) -> BTreeMap<String, usize> {
         let with_data = self.groups.iter().filter(|group| !matches!(group.holds, Holds::Consumer | Holds::Nothing));
         with_data.map(|group| (group.name.clone(), group.copies())).collect()
@@ -239,7 +242,8 @@ impl Group {
         candidates.into_iter().find(|pod| !lost.contains(pod))
     }
 
-    /// What is wrong with a consensus group: a problem of the group or of a member, no leader, or too few members.
+    /// Describes the first problem of a consensus group, or returns `None` if the group is healthy. The possible
+    /// problems are `self.problem`, an unhealthy member, a missing leader, and too few members.
     pub fn shortfall(&self) -> Option<String> {
         let Self { name, members, size, .. } = self;
         if let Some(why) = self.problem.clone().or(members.iter().find_map(Member::problem)) {

@@ -1,8 +1,12 @@
-//! Proofs and results of one scenario, and the verdict that follows from them.
+//! The proofs and check results of one scenario, and the verdict that follows from them.
 //!
-//! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
-//! a clean control for each fault, and at least one check that passed, warned or whose failure is expected. If any of
-//! these is missing, the verdict is inconclusive, unless a failure had already been proven.
+//! Only [`Observations::judge`] can produce the verdict `passed`. It requires all of the following:
+//!
+//! - Every fault is proven to have taken effect, and to have been healed.
+//! - Every fault has a clean *control*: the same load had no errors without the fault.
+//! - At least one check passed, gave a warning, or failed as expected.
+//!
+//! If one of these is missing, the verdict is inconclusive, unless a failure has already been proven.
 
 mod proven;
 
@@ -263,8 +267,9 @@ impl Verdict {
         Self::Inconclusive { reasons: vec![Reason::Error { message: message.into() }] }
     }
 
-    /// Adjusts the verdict of a scenario that the user selected by its full name: a skip becomes inconclusive. The skip
-    /// is kept only if it was caused by another scenario's result, which already keeps the run from passing.
+    /// Adjusts the verdict of a scenario that the user selected by its full name: a skip becomes inconclusive, because
+    /// the user expects that scenario to run. A skip that follows from an earlier failure is kept, because that failure
+    /// already keeps the run from passing.
     #[must_use]
     pub fn required(self) -> Self {
         match self {
@@ -333,7 +338,7 @@ impl Observations {
         if reasons.is_empty() { Verdict::Passed(Passed { checks }) } else { Verdict::Inconclusive { reasons } }
     }
 
-    /// Why all of the checks were skipped.
+    /// Collects the distinct reasons of the checks, for a scenario in which every check was skipped.
     fn skip_reason(&self) -> SkipReason {
         let mut reasons = Vec::new();
         for result in &self.checks {
@@ -353,7 +358,8 @@ impl Observations {
         self.errors.iter().map(|message| Reason::Error { message: message.clone() }).collect()
     }
 
-    /// One metric for each quantity and subject.
+    /// Returns the metrics of the checks together with the scenario's own, with one entry for each metric name and
+    /// subject.
     pub fn all_metrics(&self) -> Vec<Metric> {
         crate::check::metrics(&self.checks, &self.metrics)
     }

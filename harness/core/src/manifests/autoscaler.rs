@@ -14,7 +14,7 @@ findings! {
 /// The API group of KEDA.
 pub const KEDA: &str = "keda.sh";
 
-/// An autoscaler's settings as a HorizontalPodAutoscaler spec. `None` for other kinds.
+/// Returns an autoscaler's settings as a HorizontalPodAutoscaler spec, or `None` if the object is not an autoscaler.
 pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     let spec = &manifest.object["spec"];
     match manifest.kind() {
@@ -24,9 +24,9 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     }
 }
 
-/// Detects a scale target whose `apiVersion` names the wrong built-in API group, usually a group that used to have the
-/// kind. An `apiVersion` without a group is not reported, because the API server rejects it. A third-party group is not
-/// reported either, because it may define a kind of the same name.
+/// Detects a scale target whose `apiVersion` names the wrong built-in API group, such as a Deployment in
+/// `extensions/v1beta1`. An `apiVersion` without a group is not reported, because the API server rejects it. A
+/// third-party group is not reported either, because it may define a kind of the same name.
 pub fn unknown_target(scaling: &Value) -> Option<Finding> {
     const GROUP: &str = "apps";
     let target = &scaling["scaleTargetRef"];
@@ -38,8 +38,8 @@ pub fn unknown_target(scaling: &Value) -> Option<Finding> {
     is_unknown.then(|| Finding::from(MissingKind { api_version: version.to_owned(), name: kind.to_owned() }))
 }
 
-/// Translates a ScaledObject as KEDA does, except that `minReplicas` is the count while no trigger is active, which may
-/// be zero.
+/// Translates a ScaledObject into a HorizontalPodAutoscaler spec. Unlike in the autoscaler that KEDA creates,
+/// `minReplicas` is the number of replicas while no trigger is active, which may be zero.
 fn translate_scaled_object(spec: &Value) -> Value {
     let target = &spec["scaleTargetRef"];
     let min_replicas = spec["idleReplicaCount"].as_u64().or_else(|| spec["minReplicaCount"].as_u64()).unwrap_or(0);
@@ -56,7 +56,7 @@ fn translate_scaled_object(spec: &Value) -> Value {
     })
 }
 
-/// A trigger's CPU or memory target. All other trigger types are external metrics.
+/// Translates a KEDA trigger into an autoscaler metric. Triggers other than CPU and memory become external metrics.
 fn metric(trigger: &Value) -> Value {
     let metadata = &trigger["metadata"];
     let source = match trigger["type"].as_str() {

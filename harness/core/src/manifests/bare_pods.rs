@@ -1,15 +1,16 @@
-//! Pods that a controller of the deployment creates directly, and the workloads that they make up.
+//! Groups bare pods into workloads. A bare pod is one that an operator or another controller under test creates
+//! directly, without a Deployment or a StatefulSet.
 
 use super::list;
 use serde_json::Value;
 
-/// The annotation by which [`as_workloads`] marks its pods. No object on a cluster gets it.
+/// The annotation with which [`as_workloads`] marks the pods that it returns. It is never set on a cluster.
 pub(super) const KEPT: &str = "gauntlet.test/kept";
 
-/// The kinds of owners for which Kubernetes itself creates pods.
+/// If a pod's owner has one of these kinds, Kubernetes itself created the pod.
 pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "ReplicationController", "StatefulSet"];
 
-/// Whether the object is a pod that is meant to stay: it is always restarted, or it reports when it can serve.
+/// Whether the object is a pod that is meant to keep running: it has `restartPolicy: Always` or a readiness probe.
 pub fn is_long_running(object: &Value) -> bool {
     let spec = &object["spec"];
     object["kind"] == "Pod"
@@ -33,13 +34,14 @@ pub fn group_name(name: &str, prefix: Option<&str>) -> Option<String> {
     (stem != name).then(|| format!("{stem}-pods"))
 }
 
-/// [`group_name`] of an object.
+/// Calls [`group_name`] with the pod's `name` and `generateName`.
 pub fn group_of(pod: &Value) -> Option<String> {
     group_name(pod["metadata"]["name"].as_str()?, pod["metadata"]["generateName"].as_str())
 }
 
-/// Turns the long-running pods among the created objects into workloads. The pods of one group become a single pod with
-/// the group's name, their common labels, and their number as `spec.replicas`.
+/// Turns the long-running pods in `created` into workloads, and leaves the other objects unchanged. Pods with the same
+/// [`group_name`] are merged into one Pod object, which has that name, the labels that the pods share, and the number
+/// of pods in `spec.replicas`.
 pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
     let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_long_running);
     let mut workloads: Vec<Value> = Vec::new();

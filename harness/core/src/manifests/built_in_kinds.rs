@@ -1,9 +1,9 @@
 //! Lists the kinds that the API server serves without any add-on. Planning, `init` and `lint` use this list, because
 //! they have no API server to ask. A test compares the list with a running server.
 
-/// The kinds that `kubectl api-resources` lists, with a line for each served API version. If only some supported
-/// Kubernetes versions have a kind, its line also has the first minor version that serves it and, if the kind was
-/// removed, the last one.
+/// The kinds that `kubectl api-resources` lists, with a line for each served API version. A line has the form
+/// `GROUP/VERSION/KIND [FIRST [LAST]]`, where `FIRST` and `LAST` are the first and last minor versions of Kubernetes
+/// that serve the kind. Both are omitted if every supported version serves it.
 const KINDS: &str = include_str!("built_in_kinds.txt");
 
 /// The kinds that Kubernetes 1.`minor` serves, each as `GROUP/VERSION/KIND`, or `v1/KIND` in the core group.

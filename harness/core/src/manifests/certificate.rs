@@ -9,16 +9,17 @@ use serde_json::Value;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ServerCertificate {
-    /// Any certificate: in-cluster clients have their own trust configuration, which is unknown.
+    /// Any certificate is accepted, because Gauntlet does not know which certificates in-cluster clients trust.
     #[default]
     Any,
     /// A certificate that matches the host and is currently valid.
     ForHost,
-    /// Like `ForHost`, and also one of these PEM certificates. An empty list accepts none.
+    /// The certificate must satisfy `ForHost` and be one of these PEM certificates. An empty list accepts none.
     OneOf(Vec<String>),
 }
 
-/// The names of an Ingress's TLS Secrets for a host. Without any, the controller presents its default certificate.
+/// Returns the names of the TLS Secrets that an Ingress uses for a host. If there are none, the ingress controller
+/// presents its default certificate.
 pub fn secrets_of_ingress<'a>(ingress: &'a Value, host: &str) -> Vec<&'a str> {
     let own = entries_naming(ingress, host);
     // An entry without hosts applies to hosts that no other entry names.
@@ -41,8 +42,8 @@ pub fn covers(pattern: &str, host: &str) -> bool {
     pattern.strip_prefix('*').map_or(pattern == host, |end| host.ends_with(end))
 }
 
-/// The server certificate in a Secret's PEM file: the first one. The rest is dropped, since some files also contain the
-/// key.
+/// Returns the first certificate in a PEM file, which is the server's own. The rest of the file is dropped, since it
+/// may contain the private key.
 pub fn first_in(pem: &str) -> Option<String> {
     const END: &str = "-----END CERTIFICATE-----";
     let begin = pem.find("-----BEGIN CERTIFICATE-----")?;

@@ -15,10 +15,11 @@ pub struct Container<'a> {
     pub spec: &'a Value,
 }
 
-/// A value that a container is given. This type has no `Debug`, since the value may be a password.
+/// The value of a container's variable, option or mounted file. This type has no `Debug`, since the value may be a
+/// password.
 #[derive(Clone, Default)]
 pub struct ConfigValue {
-    /// The text of the value. `None` if the value is in an object that the manifests lack, or encrypted.
+    /// The text of the value. `None` if the value is encrypted, or is in an object that the manifests lack.
     pub text: Option<String>,
     pub source: Source,
     /// A shell word that expands to the value inside the container. The word never contains a secret value itself.
@@ -69,8 +70,8 @@ impl<'a> Container<'a> {
         started.any(|path| programs.contains(&path.rsplit('/').next().unwrap_or(path)))
     }
 
-    /// The value of the first of these variables that is set, either directly or through a file that `NAME_FILE` points
-    /// to.
+    /// Returns the value of the first variable in `names` that is set and not empty. A variable `NAME` also counts as
+    /// set if `NAME_FILE` points to a mounted file, in which case the file's content is returned.
     pub fn variable(&self, names: &[&str]) -> Option<ConfigValue> {
         let from_file = |name: &str| self.file(&self.env_variable(&format!("{name}_FILE"))?.text?);
         let has_value = |config_value: &ConfigValue| config_value.text.as_deref() != Some("");
@@ -79,7 +80,8 @@ impl<'a> Container<'a> {
             .find_map(|name| self.env_variable(name).filter(has_value).or_else(|| from_file(name).filter(has_value)))
     }
 
-    /// The variables whose values are known, in the order in which they are set. References in them are not followed.
+    /// Returns the environment variables whose values are known, first those of `envFrom` and then those of `env`.
+    /// References such as `$(OTHER)` are not expanded.
     pub fn variables(&self) -> Vec<(String, String)> {
         let mut all = Vec::new();
         for source in list(self.spec, "envFrom") {
@@ -98,8 +100,9 @@ impl<'a> Container<'a> {
         all
     }
 
-    /// The value of an option, from the command line, or else from a variable or a mounted file. If one of these sets
-    /// the option several times, the last value is used. A value that refers to a variable or a file is resolved.
+    /// Returns the value of an option, such as `x` for `--name=x` or `name x`. Searches the command line, then the
+    /// values of variables, then the mounted files, and stops at the first text that sets the option. If that text sets
+    /// it several times, the last value wins. References such as `$NAME` and `$(cat FILE)` are resolved.
     pub fn option(&self, name: &str) -> Option<ConfigValue> {
         const VALUE: &str = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{\w+\}|[^\s,;}"']+"#;
         let key = regex::escape(name);
@@ -126,8 +129,8 @@ impl<'a> Container<'a> {
         self.texts().into_iter().filter_map(|setting| setting.text).any(|text| text.contains(part))
     }
 
-    /// Whether the pod has a PVC that this container may use. A PVC that only other containers mount does not count. A
-    /// PVC that no container mounts is assumed to be meant for this one.
+    /// Whether the pod has a PVC that this container can write to. A PVC that only other containers mount does not
+    /// count. A PVC that no container mounts is assumed to be meant for this container.
     pub fn has_pvc(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
         let pvcs = list(self.workload.spec(), "volumes").filter(|volume| volume["persistentVolumeClaim"].is_object());
@@ -191,7 +194,7 @@ impl<'a> Container<'a> {
         (config_value.text.is_some() || from[field]["optional"] != true).then_some(config_value)
     }
 
-    /// A variable of `envFrom`.
+    /// Returns the value that `envFrom` gives the variable `name`.
     fn imported(&self, name: &str) -> Option<ConfigValue> {
         let sources = list(self.spec, "envFrom").flat_map(|source| SOURCES.map(|fields| (source, fields)));
         let values = sources.filter_map(|(source, [kind, _, field, _])| {
@@ -201,7 +204,7 @@ impl<'a> Container<'a> {
         values.last()
     }
 
-    /// A mounted file, without the line breaks at its end.
+    /// Returns the content of the file that is mounted at `path`, without trailing line breaks.
     fn file(&self, path: &str) -> Option<ConfigValue> {
         let (_, file) = self.files().into_iter().find(|(at, _)| at == path)?;
         let text = file.text.as_deref().map(|text| text.trim_end_matches('\n').to_owned());
@@ -209,7 +212,7 @@ impl<'a> Container<'a> {
         Some(ConfigValue { text, source: if is_part { Source::Hidden } else { file.source }, shell: file.shell })
     }
 
-    /// The mounted files by their paths.
+    /// Returns the path and content of each file that the container mounts from a Secret or a ConfigMap.
     pub fn files(&self) -> Vec<(String, ConfigValue)> {
         let mut files = Vec::new();
         for mount in list(self.spec, "volumeMounts") {

@@ -1,5 +1,5 @@
-//! Finds a deployment's controllers by their RBAC permissions, and reads the status of their custom resources to tell
-//! whether the controllers have finished.
+//! Finds the controllers, such as operators, among the manifests by their RBAC permissions. Also reads the status of a
+//! custom resource to tell whether its controller has finished reconciling it.
 
 use super::pod_template::service_account;
 use super::workload::Workload;
@@ -51,9 +51,10 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
     !is_written || !crd_has("/schema/openAPIV3Schema/x-kubernetes-preserve-unknown-fields")
 }
 
-/// Whether the status of a custom resource says that its controller is done; `None` if it does not say.
+/// Returns whether a custom resource's controller has finished reconciling it, or `None` if the status does not say.
 ///
-/// Sources: the conditions of kstatus, and the status of Argo CD's Applications.
+/// Understands the conditions of the kstatus convention (`Ready`, `Reconciling` and `Stalled`), and the status of an
+/// Argo CD Application.
 pub fn is_done(live: &Manifest) -> Option<bool> {
     let status = &live.object["status"];
     if (live.group(), live.kind()) == (ARGO, "Application") {

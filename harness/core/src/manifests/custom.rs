@@ -25,8 +25,8 @@ pub fn is_passive(custom: &Manifest) -> bool {
     PASSIVE_GROUPS.contains(&custom.group()) || MONITORS.contains(&custom.kind())
 }
 
-/// The custom resources for which an operator may create something. With `only_defined`, only those whose definitions
-/// are among the manifests.
+/// Returns the custom resources for which an operator may create pods or Services. If `only_defined` is set, a resource
+/// is returned only if its CustomResourceDefinition is among the manifests.
 pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
     let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|manifest| defines(manifest, custom));
     manifests
@@ -53,19 +53,20 @@ pub fn has_custom_owner(object: &Value) -> bool {
     versions.any(|(group, _)| !is_of_kubernetes(group))
 }
 
-/// Whether the object is a pod that its controller is expected to recreate. Such a pod is a workload of its own.
+/// Whether the object is a bare, long-running pod that an operator is expected to recreate if it is deleted. Gauntlet
+/// treats such a pod as a workload.
 pub fn is_kept_pod(object: &Value) -> bool {
     bare_pods::is_long_running(object)
         && (has_custom_owner(object) || object["metadata"]["annotations"][bare_pods::KEPT].is_string())
 }
 
-/// Whether a created object runs to completion.
+/// Whether the object runs to completion: it is a Job, or a pod that is not long-running.
 pub fn is_transient(object: &Value) -> bool {
     object["kind"] == "Job" || (object["kind"] == "Pod" && !bare_pods::is_long_running(object))
 }
 
-/// Whether a controller of the deployment created this object: the object is in no manifest, and Kubernetes itself did
-/// not create it.
+/// Whether a controller under test, such as an operator, created the object `live`. This is assumed if the object is in
+/// no manifest, and Kubernetes itself did not create it.
 pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     let is_applied = |manifest: &Manifest| {
         (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name())
@@ -83,13 +84,16 @@ pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     (!is_created_by_kubernetes || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }
 
-/// Whether an object that an operator created belongs to this custom resource. If the object has an owner of the
-/// resource's kind, that owner decides. Otherwise the object's name, labels and annotations are searched for the
-/// resource's name, since the object may have no owner, or may be owned by another resource of the operator.
+/// Whether an operator created the object `created` for the custom resource `custom`.
+///
+/// If `created` has an owner of the same kind as `custom`, that owner must be `custom`. Otherwise the name of `custom`
+/// must appear in the name, labels or annotations of `created`. This fallback is needed because an operator may set no
+/// owner, or may make an intermediate resource the owner.
 pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
     let metadata_maps =
         ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());
-    // As in `NAME`, `NAMESPACE/NAME`, and Argo CD's `NAME:GROUP/KIND:NAMESPACE/OBJECT`.
+    // A label or an annotation may give the resource's name as `NAME`, as `NAMESPACE/NAME`, or in Argo CD's form
+    // `NAME:GROUP/KIND:NAMESPACE/OBJECT`.
     let mut names =
         metadata_maps.flatten().filter_map(|(_, mark)| mark.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
     let has_name_in_metadata = names.any(|name| name == custom.name());

@@ -1,5 +1,5 @@
-//! Finds pods that need an object which is applied only after those pods are ready. In that case the first sync never
-//! finishes.
+//! Finds pods that need an object which is applied only after those pods are ready, such as a Secret in a later Argo CD
+//! sync wave. In that case the first installation never finishes.
 
 use super::pod_template::service_account;
 use super::workload::Workload;
@@ -10,11 +10,11 @@ pub struct Deadlock<'a> {
     pub workload: Workload<'a>,
     /// The object that the pods need, such as `Secret db`.
     pub object: String,
-    /// The definitions of that object, or its sources, such as a SealedSecret.
+    /// The manifests that define that object or generate it, as a SealedSecret generates a Secret.
     pub definitions: Vec<&'a Manifest>,
 }
 
-/// The objects in `later` that pods in `earlier` need in order to start.
+/// Returns a deadlock for each object in `later` that a workload in `earlier` needs in order to start.
 pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlock<'a>> {
     let sources = secret_source::sources(&Manifests::new(later));
     let mut found = Vec::new();

@@ -10,12 +10,13 @@ use std::net::Ipv4Addr;
 /// A Service with pods behind it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Endpoint {
-    /// Unique in the deployment: the Service's name, with its namespace if ambiguous, or the name from a contract.
+    /// A name that is unique in the deployment. It is the name that the contract gives, or else the Service's name,
+    /// which is followed by the namespace if it is ambiguous.
     pub name: String,
     pub service: String,
     pub namespace: String,
-    /// `http://…`, `https://…` or `grpc://…` if the pods are probed that way on the same port, else `tcp://…`; or the
-    /// contract's URL.
+    /// The URL that clients request. Unless the contract sets it, its scheme is `http`, `https` or `grpc` if the pods
+    /// have a probe with that protocol on the same port, and `tcp` otherwise.
     pub url: String,
     /// An alternative to a `tcp://` URL, with the protocol that the port's name or number suggests. Clients use this
     /// URL instead if the server answers it before the first fault.
@@ -29,18 +30,18 @@ pub struct Endpoint {
     pub ends_at_failure: bool,
     /// The deployment's own ingress controller through which clients reach the endpoint, if any.
     pub entrance: Option<Entrance>,
-    /// The certificate required if the URL uses TLS.
+    /// The certificate that the server must present if the URL uses TLS.
     pub certificate: ServerCertificate,
     /// The ingress controller's reason for not serving the host.
     pub denied: Option<String>,
     /// The expected HTTP status.
     pub expect: Option<u16>,
-    /// Which token of the contract clients send along.
+    /// The name of the token, defined in the contract, that clients send with each request.
     pub token: Option<String>,
     /// Whether an error response counts as a failure. This is the case if a contract names the URL, or if the request
     /// goes through an ingress controller to the path of the backend's probe.
     pub is_from_contract: bool,
-    /// The promise that the endpoint responds, if the endpoint is a port of a workload in the contract.
+    /// The id of the promise that is broken if the endpoint does not respond, if there is such a promise.
     pub promise: Option<String>,
     /// The request rate, if a contract sets one.
     pub requests_per_second: Option<u32>,
@@ -59,8 +60,9 @@ impl Endpoint {
         rest.split(['/', ':']).next().unwrap_or(rest)
     }
 
-    /// The endpoint's URL for a client in another namespace. The client resolves the name of a headless Service in its
-    /// own namespace, so that name must be qualified. Other Services are reached by their IP address.
+    /// Returns a URL that also works for a client in another namespace. The short name of a headless Service is
+    /// expanded to `NAME.NAMESPACE.svc`, because the client looks it up in DNS. Other URLs are unchanged, because
+    /// clients reach other Services by IP address.
     pub fn resolvable_url(&self) -> String {
         let Self { service, namespace, url, .. } = self;
         match self.is_headless && self.host() == service {
@@ -90,7 +92,7 @@ impl Endpoint {
     }
 }
 
-/// The controller through which clients reach an endpoint, for one Ingress.
+/// The Ingress and the ingress controller through which clients reach an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entrance {
     /// The name of the Ingress, which is in the endpoint's namespace.
@@ -136,8 +138,9 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
     found.collect()
 }
 
-/// All pods behind these endpoints' Services, on the ports that clients use. Each pod is tested directly, because one
-/// pod among many that does not listen fails too few requests to stand out from noise.
+/// Returns, for each endpoint's Service, the labels of its pods and the target port that clients use. Headless Services
+/// and external hosts are skipped. The result is used to test each pod directly: if only one of many pods does not
+/// listen, too few requests through the Service fail to stand out from noise.
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
     for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless) {
@@ -162,8 +165,8 @@ pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     found
 }
 
-/// One endpoint for each Service with long-running pods, on the probed port or else the first. Headless Services
-/// come last.
+/// Returns an endpoint for each Service that selects long-running pods. The endpoint uses the port on which the pods
+/// are probed, or else the Service's first TCP port. Headless Services come last.
 pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
@@ -273,7 +276,8 @@ pub fn without_peer_discovery(
     endpoints
 }
 
-/// The other TCP ports of the Services of these endpoints: each has to accept connections, too.
+/// Returns an additional endpoint for each TCP port of these endpoints' Services that no endpoint uses yet. Those ports
+/// must accept connections too.
 pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint> {
     /// The rate is low, because these ports only get a connection check and some Services have a dozen.
     const REQUESTS_PER_SECOND: u32 = 5;
@@ -340,7 +344,7 @@ fn suggested_url(service: &Manifest, url: &str) -> Option<String> {
     if names_protocol("dns") || port["port"] == 53 {
         return Some(format!("dns://{address}"));
     }
-    // Nearly every server answers `/robots.txt` cheaply, unlike its start page.
+    // The path is `/robots.txt` because it is cheap to serve, whereas `/` may be expensive.
     let is_http = names_protocol("http") || names_protocol("web") || port["port"] == 80 || port["port"] == 8080;
     is_http.then(|| format!("http://{address}/robots.txt"))
 }

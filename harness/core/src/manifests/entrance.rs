@@ -7,9 +7,9 @@ use super::{Manifest, Manifests, list, rights};
 use crate::built_in_check::INGRESS_ROUTES;
 use serde_json::Value;
 
-/// Creates an endpoint for each Ingress route that a controller among these objects serves. A route is included only if
-/// its backend is the Service of one of the `direct` endpoints. `is_real` says whether a container runs its real
-/// program, which matters because a stub of a controller routes nothing.
+/// Creates an endpoint for each Ingress route whose ingress controller is among `objects`. A route is included only if
+/// its backend is the Service of one of the `direct` endpoints. `is_real` must return false for a container that is
+/// replaced by a stub, because a stubbed controller routes nothing.
 pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value) -> bool) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
@@ -46,8 +46,9 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
     found
 }
 
-/// Finds the controller of an Ingress whose IngressClass is among the manifests: a workload that may watch Ingresses
-/// and has a Service for HTTP. If there are several, the one whose name resembles the class name is chosen.
+/// Finds the ingress controller that serves an Ingress, and returns it with its Service. The IngressClass must be among
+/// the manifests. A workload counts as a controller if RBAC allows it to watch Ingresses and it has a Service with an
+/// HTTP port. If there are several, one whose name contains the name of the class is preferred.
 fn controller<'a, 'm>(
     manifests: &'m Manifests<'a>,
     ingress: &Manifest,
@@ -78,7 +79,8 @@ fn port(service: &Manifest, standard_port: u64) -> Option<u64> {
 /// The URL through which clients reach a route of an Ingress.
 struct RouteUrl {
     url: String,
-    /// Whether the request must succeed: the path is that of the backend's probe, and no annotation changes it.
+    /// Whether a request to the URL must succeed. This is true if the URL has the path of the backend's probe, and the
+    /// Ingress has no controller annotation, which might rewrite or reject the request.
     is_probed: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The address of one field of one object.
+//! Identifies one field of one object in the manifests.
 
 use super::Manifest;
 use serde::{Deserialize, Serialize};

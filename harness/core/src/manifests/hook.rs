@@ -13,8 +13,8 @@ pub struct Sleep {
     pub is_all: bool,
 }
 
-/// How long a hook's command sleeps before doing anything else. `None` if it does something else first, if the duration
-/// is known only at run time, or if the hook is not a command.
+/// Returns the `sleep` with which a hook's command begins. Returns `None` if the command does something else first, if
+/// the duration is known only at run time, or if the hook is not an `exec` hook.
 pub fn sleep(hook: &Value) -> Option<Sleep> {
     let argv: Vec<&str> = list(&hook["exec"], "command").filter_map(Value::as_str).collect();
     let tokens = shell::tokens(&script(&argv).map_or_else(|| argv.join(" "), str::to_owned));

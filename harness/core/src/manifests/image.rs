@@ -18,7 +18,7 @@ pub fn is_valid(name: &str) -> bool {
     REFERENCE.is_match(name)
 }
 
-/// An image without tag and digest. A colon before the last slash belongs to a registry's port.
+/// Returns an image's name without its tag and digest. The port of a registry, as in `localhost:5000/redis`, is kept.
 pub fn without_tag(image: &str) -> &str {
     let image = image.split('@').next().unwrap_or(image);
     match image.rsplit_once(':') {

@@ -1,9 +1,10 @@
-//! Well-known images: the official ones, and those that a packaged program can replace.
+//! Lists well-known images: Docker Hub's official images, and the images that an embedded cluster can replace with a
+//! program that is installed on the host (a packaged program).
 
 use super::image::short_name;
 use crate::suggest;
 
-/// Images built into embedded clusters, without the Docker Hub registry and `library/` prefix.
+/// The images that an embedded cluster can run without pulling them. The names omit `docker.io/` and `library/`.
 const BUILT_IN: [&str; 21] = [
     "postgres",
     "redis",
@@ -33,8 +34,8 @@ pub fn is_available_locally(image: &str) -> bool {
     BUILT_IN.contains(&short_name(image))
 }
 
-/// Whether a packaged program can replace this image. nats-box is excluded: its `nats` would be Gauntlet's own
-/// implementation, which is used only if a contract asks for it.
+/// Whether a packaged program can replace this image. `natsio/nats-box` is excluded, because its `nats` command would
+/// be replaced by Gauntlet's own implementation, which is used only if a contract asks for it.
 pub fn is_packaged(image: &str) -> bool {
     is_available_locally(image) && short_name(image) != "natsio/nats-box"
 }
@@ -73,8 +74,8 @@ const OFFICIAL: [&str; 24] = [
     "zookeeper",
 ];
 
-/// The official image whose name was probably misspelt. Names with another registry, a namespace or a trailing digit
-/// are taken to be custom images.
+/// Returns the official image of which `image` is probably a misspelling, such as `nginx` for `ngnix`. A name with
+/// another registry, a namespace or a trailing digit is assumed to be a custom image, and gives `None`.
 pub fn official_image_meant(image: &str) -> Option<&'static str> {
     let name = short_name(image);
     suggest::misspelt(name, &OFFICIAL).filter(|_| !name.ends_with(|last: char| last.is_ascii_digit()))

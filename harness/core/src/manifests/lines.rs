@@ -25,7 +25,7 @@ impl fmt::Display for Line {
 /// A file from which manifests are rendered.
 #[derive(Debug, Clone, Default)]
 pub struct Source {
-    /// As shown to users.
+    /// The file's path, as it is shown to users.
     pub file: String,
     pub text: String,
     /// The kinds and names of the objects that are known to come from this file.
@@ -56,10 +56,11 @@ struct Document<'a> {
     has_namespace: bool,
 }
 
-/// The 1-based line on which an object's document has its name. `None` for generated objects.
+/// Returns the number, counted from 1, of the line that has an object's `metadata.name`. `object` is the kind, name and
+/// namespace. Returns `None` if no document in `text` matches, for example because the object is generated.
 ///
-/// Among several documents of this kind, prefers the one that also has the namespace. If none has this exact name,
-/// picks one whose name lacks only a prefix or suffix, or is a template.
+/// A document with exactly this name matches best. Next comes a document whose name is part of this name (`web` for
+/// `live-web`), and then one whose name is a template. Among equal matches, one with this namespace is preferred.
 pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
     let best = documents(text, object)
         .into_iter()
@@ -82,7 +83,8 @@ pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
     in_patch.or_else(|| found.last().map(|(source, _, FieldLine { number, .. })| line(source, *number)))
 }
 
-/// The documents that fit the field's object best.
+/// Returns the YAML documents that best match the object to which the field belongs. Returns none if the match is
+/// ambiguous, which means that several of those documents are not patches.
 fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Document<'a>)> {
     let object = [field.kind.clone(), field.name.clone()];
     let is_known = sources.iter().any(|source| source.objects.contains(&object));
@@ -171,8 +173,8 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
     }
 }
 
-/// The index just past the lines of the key or list item at `start`, or past the last line if `is_whole_document` is
-/// set.
+/// Returns the index of the first line after the YAML block that begins at `start`, which is a key or a list item. If
+/// `is_whole_document` is set, the block extends to the end of `lines`.
 fn block_end(lines: &[Numbered<'_>], start: usize, is_whole_document: bool) -> usize {
     let start_indent = indent(lines[start].1);
     let is_item = lines[start].1.trim_start().starts_with('-');
@@ -186,7 +188,8 @@ fn block_end(lines: &[Numbered<'_>], start: usize, is_whole_document: bool) -> u
     (start + 1..lines.len()).find(|at| ends(lines[*at].1)).unwrap_or(lines.len())
 }
 
-/// The index of the line on which the item of this name begins, in the list whose key is at `list`.
+/// Finds the list item that has this `name`, and returns the index of its first line. `list` is the index of the line
+/// that has the list's key.
 fn item_named(lines: &[Numbered<'_>], list: usize, name: &str) -> Option<usize> {
     let with_name =
         (list..block_end(lines, list, false)).filter(|at| values(lines[*at].1, "name").any(|written| written == name));
@@ -214,7 +217,7 @@ fn indent(line: &str) -> usize {
     line.len() - line.trim_start().len()
 }
 
-/// The first word after each occurrence of the key on a line. In JSON, keys are quoted.
+/// Returns the first word of the value for each `key:` on a line. The key may be quoted, as in JSON.
 fn values<'a>(line: &'a str, key: &str) -> impl Iterator<Item = &'a str> {
     let found = line.match_indices(key).filter_map(|(at, _)| {
         let rest = &line[at + key.len()..];

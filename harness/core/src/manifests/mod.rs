@@ -141,7 +141,8 @@ const OWN_GROUPS: [&str; 24] = [
     "storage.k8s.io",
 ];
 
-/// Whether kinds of this API group are, or were, a part of Kubernetes: others need a CustomResourceDefinition.
+/// Whether this API group is, or once was, built into Kubernetes. Kinds in other groups need a
+/// CustomResourceDefinition.
 pub fn is_of_kubernetes(group: &str) -> bool {
     OWN_GROUPS.contains(&group)
 }
@@ -149,9 +150,9 @@ pub fn is_of_kubernetes(group: &str) -> bool {
 pub struct Manifests<'a> {
     /// Objects that have a name.
     pub all: Vec<&'a Manifest>,
-    /// Objects without a name, which no overlay can apply.
+    /// Objects without a name, which cannot be applied to a cluster.
     pub nameless: Vec<&'a Manifest>,
-    /// Workloads with unique names: of several with the same name, the first is kept.
+    /// The workloads that Gauntlet can test. If several have the same name, only the first is listed here.
     pub workloads: Vec<Workload<'a>>,
     /// Workloads with a duplicate or invalid name, or without pod labels, each with the reason.
     pub unusable: Vec<(Workload<'a>, String)>,
@@ -176,9 +177,9 @@ impl<'a> Manifests<'a> {
         manifests
     }
 
-    /// Returns a copy in which KEDA's ScaledObjects also count as autoscalers of the workloads. They do not count by
-    /// default, because a run omits ScaledObjects whose CRD is missing, and must then wait for the replica counts that
-    /// the workloads have without them.
+    /// Returns a copy in which KEDA's ScaledObjects also count as autoscalers when replica counts are computed.
+    /// [`Self::new`] ignores them, because a run does not apply a ScaledObject whose CRD is missing, and would then
+    /// wait for replicas that nothing creates.
     pub fn scaled_by_keda(&self) -> Self {
         let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.all.iter().copied()));
         let all = self.all.clone();
@@ -187,7 +188,7 @@ impl<'a> Manifests<'a> {
         Self { workloads: scaled.collect(), all, nameless, unusable }
     }
 
-    /// Why a contract cannot refer to a workload.
+    /// Returns the reason why a contract cannot refer to this workload, or `None` if it can.
     fn obstacle(&self, workload: &Workload<'a>) -> Option<String> {
         if let Some(other) = self.workloads.iter().find(|other| other.name == workload.name) {
             return Some(format!("{} has this name already", other.manifest.origin()));
@@ -229,7 +230,7 @@ impl<'a> Manifests<'a> {
             let value = variable["value"].as_str().or_else(|| data(source)?.get(source["key"].as_str()?)?.as_str());
             match value {
                 Some(value) => variables.insert(name.to_owned(), value.to_owned()),
-                // An optional reference that finds nothing sets nothing.
+                // An optional reference to a missing ConfigMap or key leaves the variable unchanged.
                 None if source["optional"] == true => None,
                 None => variables.remove(name),
             };
@@ -259,8 +260,8 @@ impl<'a> Manifests<'a> {
         self.workloads.iter().filter(move |w| w.namespace == namespace && w.is_selected(selector))
     }
 
-    /// The system's namespaces: those that it creates, those that hold its pods, and any others that are not well-known
-    /// shared ones.
+    /// Returns the namespaces that belong to the system under test. These are the namespaces that the manifests create
+    /// or run pods in, and any others that they name, except well-known shared ones such as `kube-system`.
     pub fn namespaces(&self) -> BTreeSet<&'a str> {
         let declared = self.by_kind("Namespace").map(Manifest::name);
         let has_pods =
@@ -280,15 +281,16 @@ impl<'a> Manifests<'a> {
         stated.filter(|(name, _)| dns::is_label(name) && !own_namespaces.contains(name)).collect()
     }
 
-    /// The replicas with which a workload starts, and the minimum and maximum of its autoscaler.
+    /// Returns the replica counts that a workload is configured for: the count with which it starts, and the minimum
+    /// and maximum of its autoscaler.
     pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
         let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|autoscaler| workload.is_scaled_by(autoscaler));
         let maximums = scalers.filter_map(|autoscaler| count(&autoscaler.object["spec"]["maxReplicas"]));
         maximums.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
 
-    /// The labels of a workload's pods that do not change at run time. Labels that differ between the pods of one
-    /// custom resource are excluded, since they may mark roles such as the primary.
+    /// Returns the labels of a workload's pods that do not change at run time. For bare pods with the same owner, a
+    /// label that differs between the pods is left out, since it may mark a role such as the primary.
     pub fn stable_labels(&self, workload: &Workload<'a>) -> selector::Labels {
         let owners = |other: &Workload<'a>| &other.manifest.object["metadata"]["ownerReferences"];
         let is_sibling = |other: &&Workload<'a>| {

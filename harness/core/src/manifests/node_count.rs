@@ -1,5 +1,5 @@
-//! How many nodes a deployment needs: a workload's pods may require separate nodes, or more resources than a few nodes
-//! have.
+//! Computes how many nodes a deployment needs. It needs more than the default if its pods must run on separate nodes,
+//! or if they request more CPU or memory than the default nodes have.
 
 use super::room;
 use super::selector::selects;
@@ -7,10 +7,11 @@ use super::workload::Workload;
 use super::{Manifest, Manifests, list};
 use serde_json::Value;
 
-/// Enough nodes for most deployments, and a quorum of three can lose one.
+/// The default number of nodes. It is enough for most deployments, and lets a three-member quorum survive the loss of
+/// one node.
 pub const MIN_NODES: u64 = 3;
 
-/// Upper bound: anything larger is the size of a whole production cluster.
+/// The largest number of nodes that a run creates. Manifests that need more are sized for a whole production cluster.
 const MAX_NODES: u64 = 16;
 
 pub const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -21,10 +22,11 @@ pub const ZONE: &str = "topology.kubernetes.io/zone";
 #[derive(Clone, Copy)]
 pub struct NeedsSpareNode<'a> {
     pub workload: Workload<'a>,
-    /// The number of nodes or zones that are taken.
+    /// The number of nodes or zones that the pods occupy.
     pub places: u64,
     pub is_by_zone: bool,
-    /// Whether a pod of the next revision does not fit either.
+    /// Whether the constraint also applies between old and new pods during a rollout, so that a surge pod cannot run
+    /// next to an old pod.
     pub excludes_next_revision: bool,
 }
 
@@ -35,8 +37,9 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
     u8::try_from(taken.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
 }
 
-/// The workloads whose pods cannot share nodes and occupy every node except the spare one. Also includes the workloads
-/// whose pods cannot share zones and occupy at least three, as many as a region usually has.
+/// Returns the workloads that have no room for another pod. Either their pods cannot share a node and occupy every node
+/// except the spare one, or they cannot share a zone and occupy at least three zones, which is all that a region
+/// usually has.
 pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     let nodes = nodes_taken(manifests).max(MIN_NODES);
     let fills = |cramped: &NeedsSpareNode<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
@@ -52,7 +55,8 @@ pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
 fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
     let exclusive_counts =
         movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|exclusion| exclusion.places);
-    // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
+    // If the requests fit on the default number of nodes, no node is added for them, even if evicted pods then have no
+    // room during a drain.
     let filled = Some(room::nodes_filled(movable(manifests))).filter(|filled| *filled > MIN_NODES);
     exclusive_counts.chain(filled).max().unwrap_or_default()
 }

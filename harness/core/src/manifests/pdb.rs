@@ -31,7 +31,8 @@ pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> 
     minimums.min()
 }
 
-/// A number of pods, or a percentage of them, rounded up as Kubernetes does.
+/// Converts a value such as `2` or `"50%"` into a number of pods. A percentage of `replicas` is rounded up, as
+/// Kubernetes does.
 pub fn pods(amount: &Value, replicas: u64) -> Option<u64> {
     match amount.as_str() {
         None => amount.as_u64(),

@@ -16,8 +16,8 @@ const KNOWN: [&str; 6] = [
     "topology.kubernetes.io/zone",
 ];
 
-/// The known labels that identify a node or its location. Their values refer to the production cluster, unless they
-/// have the form of embedded node and zone names: `node-1`, `zone-1`.
+/// The labels in `KNOWN` that identify a node or its location. A constraint on one of them can be met only if its
+/// values are names that an embedded cluster uses, such as `node-1` or `zone-1`.
 const LOCATION_LABELS: [&str; 3] =
     ["kubernetes.io/hostname", "topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 
@@ -67,8 +67,8 @@ fn selector(spec: &mut Value, removed: &mut BTreeSet<String>) {
     });
 }
 
-/// Removes the node affinity expressions that a test cluster cannot satisfy. A node has to match only one term, so if a
-/// term has no constraint left, the whole required affinity is removed.
+/// Removes the node affinity expressions that a test cluster cannot satisfy. If this leaves a term empty, the whole
+/// required affinity is removed, because the terms are alternatives and that term no longer excludes any node.
 fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
     let Some(affinity) = spec.pointer_mut("/affinity/nodeAffinity").and_then(Value::as_object_mut) else { return };
@@ -78,7 +78,8 @@ fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
         let Some(expressions) = term.get_mut("matchExpressions").and_then(Value::as_array_mut) else { continue };
         expressions.retain(|expression| {
             let label = expression["key"].as_str().unwrap_or_default();
-            // Nodes without the label satisfy the other operators.
+            // Only `In` and `Exists` expressions are removed. A node that lacks the label satisfies `NotIn` and
+            // `DoesNotExist`.
             let is_met = is_met(label, list(expression, "values"))
                 || !matches!(expression["operator"].as_str(), Some("In" | "Exists"));
             if !is_met {
@@ -93,7 +94,7 @@ fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     }
 }
 
-/// Removes extended resources, which have a vendor prefix, and huge pages.
+/// Removes the requests and limits for huge pages and for extended resources, such as `nvidia.com/gpu`.
 fn devices(spec: &mut Value, removed: &mut BTreeSet<String>) {
     for list in ["initContainers", "containers"] {
         for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

@@ -12,7 +12,7 @@ pub enum Place {
     CronJob,
     /// In the template of the Jobs of KEDA's ScaledJob.
     ScaledJob,
-    /// Where Deployments and most other controllers have it.
+    /// In `spec.template`, as in Deployments and most other controllers.
     Controller,
     /// A pod is its own template.
     Pod,
@@ -31,7 +31,8 @@ impl Place {
         }
     }
 
-    /// The first of these places at which an object of any kind has containers.
+    /// Returns the first place in `among` at which the object has a pod template. The object's kind is ignored, so this
+    /// also works for custom resources.
     pub fn find(object: &Value, among: &[Self]) -> Option<Self> {
         among.iter().copied().find(|place| place.template(object)["spec"]["containers"].is_array())
     }
@@ -57,7 +58,8 @@ impl Place {
     }
 }
 
-/// The JSON pointer to the pod spec of an object whose pods a run adapts. `None` for other kinds.
+/// Returns the JSON pointer to the object's pod spec if Gauntlet may modify pods of this kind for a run. These kinds
+/// are [`KINDS`], Pod, ReplicaSet and Argo's Rollout.
 pub fn spec_path(object: &Value) -> Option<&'static str> {
     let kind = object["kind"].as_str()?;
     let is_rollout = kind == "Rollout" && object["apiVersion"] == "argoproj.io/v1alpha1";

@@ -28,7 +28,7 @@ pub fn service_of<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Opt
     manifests.services(workload).find(|service| !hosts(&service.object).is_empty())
 }
 
-/// Advice for a deployment that needs a host outside of the cluster.
+/// Returns a hint that tells the user how to replace the external `host` with a Service.
 pub fn hint(host: &str) -> String {
     format!(
         "to replace it, deploy a server as a further input, and annotate its Service with \
@@ -72,9 +72,11 @@ pub fn is_outside(host: &str) -> bool {
         && !["cluster.local", "*.local"].iter().any(|zone| host.ends_with(zone))
 }
 
-/// Generates NetworkPolicies that make each replacement Service behave like the external host that it replaces. The
-/// user's policies in the Service's namespace then do not restrict its pods. An egress rule that allows any `ipBlock`
-/// also allows calls to the Service, on the ports of that rule.
+/// Generates NetworkPolicies that make each replacement Service behave like the external host that it replaces:
+///
+/// - The pods behind the Service are exempt from the user's policies in the Service's namespace.
+/// - If an egress rule of the user allows any `ipBlock`, it also allows calls to the Service, on the ports of that
+///   rule.
 pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     let user_policies: Vec<&Manifest> =
         manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
@@ -106,8 +108,9 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     specs.into_iter().enumerate().map(policy).collect()
 }
 
-/// Describes the rules that block the caller from reaching any external address on any of these Service ports, such as
-/// `the egress rules of NetworkPolicy web`. Returns `None` if one of the ports is allowed.
+/// Checks whether NetworkPolicies let `caller` reach some external address on at least one of these Service ports.
+/// Returns `None` if they do. Otherwise returns a phrase that names the blocking policies, such as
+/// `the egress rules of NetworkPolicy web`.
 pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
     let restricts = |policy: &&Manifest| {
         (policy.group(), policy.namespace()) == ("networking.k8s.io", caller.namespace)
@@ -132,7 +135,8 @@ fn restricts_egress(policy: &Value) -> bool {
     }
 }
 
-/// Whether the spec of a policy opens the port of a Service for some address outside of the cluster.
+/// Whether a NetworkPolicy's spec allows egress to some address outside of the cluster, on the number and protocol of
+/// this Service port.
 fn allows_external_egress(policy: &Value, port: &Value) -> bool {
     let allows_port = |allowed: &Value| {
         let last = allowed["endPort"].as_u64().or(allowed["port"].as_u64());

@@ -3,11 +3,12 @@
 use super::{Manifest, Manifests, is_of_kubernetes, list};
 use serde_json::Value;
 
-/// An account that can create one of these can run pods with other permissions.
+/// The resources that run pods. An account that can create one of them can run a pod as another ServiceAccount, and so
+/// gain that account's permissions.
 pub(super) const RUN_PODS: [&str; 8] =
     ["pods", "jobs", "cronjobs", "deployments", "statefulsets", "daemonsets", "replicasets", "replicationcontrollers"];
 
-/// Verbs that allow privilege escalation; the next list has the resources that they apply to.
+/// The verbs that allow privilege escalation when they are granted on one of `ESCALATION_RESOURCES`.
 const ESCALATION_VERBS: [&str; 3] = ["bind", "escalate", "impersonate"];
 const ESCALATION_RESOURCES: [&str; 5] = ["roles", "clusterroles", "users", "groups", "serviceaccounts"];
 
@@ -31,8 +32,9 @@ pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -
     manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding")).filter(binds_account).collect()
 }
 
-/// Whether an account could create an object of a kind, such as `Secret`, in `target_namespace`, directly or
-/// indirectly. An account or role that is missing from the manifests may have any permission.
+/// Whether a ServiceAccount could create an object of a kind, such as `Secret`, in `target_namespace`. Indirect ways
+/// count too, such as running a pod as another account. An account or role that is missing from the manifests is
+/// assumed to have every permission.
 pub fn may_create(
     manifests: &Manifests<'_>,
     (namespace, account): (&str, &str),
@@ -78,7 +80,7 @@ pub(super) fn names_group(manifests: &Manifests<'_>, (namespace, account): (&str
 }
 
 /// Whether an account has one of these verbs on one of these resources in any namespace. A role whose rules are not in
-/// the manifests may allow everything, unless it is one that Kubernetes has for readers or for its own components.
+/// the manifests is assumed to allow everything, unless it is named `view`, `system:*` or `*-reader`.
 pub(super) fn may_use(
     manifests: &Manifests<'_>,
     (namespace, account): (&str, &str),
@@ -111,7 +113,7 @@ fn allows(rule: &Value, resource: &str) -> bool {
     let has = |key: &str, wanted: &[&str]| {
         list(rule, key).filter_map(Value::as_str).any(|word| word == "*" || wanted.contains(&word))
     };
-    // Operators act upon custom resources.
+    // An account that can write a custom resource may cause an operator to create the object.
     let is_custom = || list(rule, "apiGroups").filter_map(Value::as_str).any(|group| !is_of_kubernetes(group));
     (has("verbs", &["create", "update", "patch"]) && (has("resources", &[resource]) || is_custom()))
         || (has("verbs", &["create"]) && has("resources", &RUN_PODS))

@@ -19,8 +19,8 @@ pub fn largest_request(objects: &[Value], resource: &str) -> f64 {
 /// Minimum node capacity of clusters created for a run, in cores and bytes.
 const NODE: [(&str, f64); 2] = [("cpu", 8.0), ("memory", 16.0 * 1024.0 * 1024.0 * 1024.0)];
 
-/// How many nodes of the size in `NODE` the pods of these workloads fill. Pods that request more than half a node are
-/// ignored, because they get larger nodes.
+/// Returns how many nodes of the size in `NODE` are needed to hold the pods of these workloads. Pods that request more
+/// than half of such a node are ignored, because the cluster is given larger nodes for them.
 pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u64 {
     let share = |workload: &Workload<'_>| {
         let pods_per_node = NODE.map(|(resource, capacity)| (capacity / requested(workload, resource)).floor());
@@ -38,7 +38,8 @@ pub fn exceeds(pod: &Value, node: &Value) -> bool {
     })
 }
 
-/// A pod's effective request. Init containers run before the others, except for sidecars.
+/// Returns a pod's effective request for a resource. It is the largest of the sum over the containers and sidecars, the
+/// request of any single init container, and the pod-level request.
 fn requested(workload: &Workload<'_>, resource: &str) -> f64 {
     let stated_amount = |holder: &Value| {
         let amounts = &holder["resources"];

@@ -5,9 +5,11 @@ use super::{Manifests, list};
 use std::fmt::Write as _;
 
 pub struct Settings {
-    /// All settings as one text, in which options are written like lines of a file, and variables as `NAME=value`.
+    /// All settings as one text: the command lines without the `--` before each option, the variables as `NAME=value`,
+    /// and the contents of the ConfigMaps.
     pub text: String,
-    /// The text in lower case with dots between words, so that files, options and variables are spelled alike.
+    /// `text` in lower case, with `_` and `-` replaced by dots. `--initial-cluster` and `ETCD_INITIAL_CLUSTER` then
+    /// both contain `initial.cluster`.
     normalized: String,
     /// The length in bytes of the first part of `text`, which holds the commands.
     commands: usize,
@@ -65,8 +67,8 @@ impl Settings {
         values.last()
     }
 
-    /// Whether the manifests contain every configuration file that the commands name, so that anything unset has the
-    /// program's default.
+    /// Whether the manifests contain every `.conf` file that the commands name. If they do, an option that is not found
+    /// here has the program's default value.
     pub fn is_complete(&self) -> bool {
         let words = self.text[..self.commands].split_whitespace().filter(|word| word.ends_with(".conf"));
         let mut names = words.map(|path| path.rsplit('/').next().unwrap_or(path));

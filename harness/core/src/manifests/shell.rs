@@ -1,5 +1,5 @@
-//! A minimal shell parser that finds the loops that a script always reaches. It stops at the first construct that it
-//! does not understand.
+//! A minimal shell parser that finds the wait loops, such as `until pg_isready; do sleep 1; done`, that a script always
+//! executes. It stops at the first construct that it does not understand.
 
 use std::iter::Peekable;
 use std::str::Chars;
@@ -20,7 +20,8 @@ pub enum Token {
 
 use Token::{Background, Bracket, End, Joint, Word};
 
-/// Words at the beginning of a command that make what follows conditional, or a part of something else.
+/// The shell's reserved words. The commands after such a word may not run, because they belong to a condition, a loop
+/// or a function.
 const RESERVED: [&str; 18] = [
     "if", "then", "elif", "else", "fi", "for", "select", "in", "while", "until", "do", "done", "case", "esac", "{",
     "}", "function", "coproc",
@@ -99,7 +100,8 @@ fn word(rest: &mut Peekable<Chars<'_>>) -> Option<String> {
     Some(word)
 }
 
-/// Adds a character, or `$` for the output of a command.
+/// Appends `next` to `word`. If `next` begins a command substitution, skips the substitution and appends only `$`.
+/// Returns `None` if the substitution is not closed.
 fn push(next: char, rest: &mut Peekable<Chars<'_>>, word: &mut String) -> Option<()> {
     word.push(if next == '`' { '$' } else { next });
     if next == '`' {
@@ -117,7 +119,8 @@ fn push(next: char, rest: &mut Peekable<Chars<'_>>, word: &mut String) -> Option
     Some(())
 }
 
-/// The commands that must succeed before a script continues: the conditions of loops that it always reaches.
+/// Returns the commands that a script waits for, each as a list of words. These are the conditions of the
+/// `until COMMAND` and `while ! COMMAND` loops that the script always executes.
 pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
     let mut rest = tokens;
     let mut found = Vec::new();
@@ -138,14 +141,15 @@ pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
     }
 }
 
-/// The tokens from the end of the first command onwards.
+/// Skips the first command, and returns the remaining tokens, beginning with its terminator. Returns `None` if the
+/// command ends at a `Bracket`.
 fn after_command(tokens: &[Token]) -> Option<&[Token]> {
     let end = tokens.iter().position(|token| matches!(token, End | Background | Bracket)).unwrap_or(tokens.len());
     Some(&tokens[end..]).filter(|after| after.first() != Some(&Bracket))
 }
 
-/// The condition of a loop that waits for one command to succeed, and what follows the loop.
-/// `None` for loops of other kinds and in the background.
+/// Parses an `until COMMAND` or `while ! COMMAND` loop. Returns the words of the command and the tokens after the loop.
+/// Returns `None` for any other loop, and for a loop that runs in the background.
 fn wait_loop(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
     let condition = match tokens {
         [Word(until), condition @ ..] if until == "until" => condition,

@@ -8,24 +8,25 @@ use regex::Regex;
 use serde_json::Value;
 use std::sync::LazyLock;
 
-/// What to do about an object whose encrypted fields cannot be generated.
+/// The advice that the user gets for an object for which [`is_unreadable`] is true.
 pub const TO_READ: &str = "let SOPS encrypt only values (encrypted_regex: ^(data|stringData)$), or pipe in the \
     output of `sops decrypt` and name `-` as the input";
 
-/// Whether a text is an encrypted value, or a file that has one.
+/// Whether a text contains a value that SOPS has encrypted. The text may be a single value or a whole file.
 pub fn is_encrypted(text: &str) -> bool {
     static VALUE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"ENC\[AES256_GCM,data:[^,\]]*,iv:[^\]]*\]").expect("the pattern is valid"));
     text.contains("ENC[") && VALUE.is_match(text)
 }
 
-/// Whether an object has an encrypted value, also in base64, as kustomize's generators write it.
+/// Whether an object contains an encrypted value. Values in base64, as kustomize's generators write them, are detected
+/// too.
 pub fn has_ciphertext(object: &Value) -> bool {
     let mut encoded = base64_field(object).and_then(|field| object[field].as_object()).into_iter().flatten();
     contains_encrypted(object) || encoded.any(|(_, value)| is_ciphertext(value))
 }
 
-/// Whether SOPS encrypted more than the object's values, so that no substitute for the object can be generated.
+/// Whether SOPS encrypted fields for which [`with_values`] has no substitute, such as `spec.replicas`.
 pub fn is_unreadable(object: &Value) -> bool {
     has_ciphertext(object) && has_ciphertext(&with_values(object, &|_| String::new()))
 }
@@ -50,7 +51,7 @@ pub fn with_values(object: &Value, value: &dyn Fn(&str) -> String) -> Value {
     plain
 }
 
-/// Whether SOPS adds this key to an encrypted file of variables.
+/// Whether this key is metadata that SOPS adds to an encrypted `.env` file, such as `sops_version`.
 pub(super) fn is_metadata(key: &str) -> bool {
     key.starts_with("sops_")
 }

@@ -18,9 +18,9 @@ pub enum Known {
     JetStream,
     /// A database in which a single server has all the data.
     Primary,
-    /// Any other store whose members vote.
+    /// Any other store that needs a majority of its members, such as etcd or ZooKeeper.
     Voting,
-    /// Members that each hold a share of replicated data.
+    /// A store whose members each hold a share of the replicated data, such as Cassandra.
     Copies,
     /// A store with voting members whose number cannot be determined, with the reason.
     Unclear(String),
@@ -33,7 +33,7 @@ pub struct Found<'a> {
     pub container: &'a Value,
 }
 
-/// Stores whose members vote.
+/// The image names of stores that need a majority of their members. Such a member is called a *voter* here.
 const VOTING: [&str; 13] = [
     "etcd",
     "zookeeper",
@@ -70,12 +70,13 @@ const VOTING_PROGRAMS: [&str; 6] = [
     "rabbitmq-server",
 ];
 
-/// The program of a container, whatever the registry and the vendor.
+/// Returns the last part of the container's image name, such as `redis` for `quay.io/acme/redis:7`.
 pub fn program(container: &Value) -> &str {
     image::program(container["image"].as_str().unwrap_or_default())
 }
 
-/// The store that a workload is, if it is a known one.
+/// Returns the kind of store that a workload runs and the container that runs it, or `None` if the workload is not a
+/// known store.
 pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<Found<'a>> {
     if !matches!(workload.kind, "Deployment" | "StatefulSet") {
         return None;
@@ -177,7 +178,8 @@ fn is_postgres(container: &Value) -> bool {
     POSTGRES.contains(&program) || program.starts_with("spilo-")
 }
 
-/// The URL scheme and port of a container's client protocol. A Sentinel has none, since it may name a server elsewhere.
+/// Returns the URL scheme and default port with which clients connect to a Redis or NATS container. Returns `None` for
+/// a Sentinel, since it may direct clients to a server in another pod.
 pub fn protocol(container: &Value) -> Option<(&'static str, u16)> {
     match program(container) {
         "redis" | "valkey" if is_sentinel(container) => None,
@@ -209,7 +211,8 @@ fn kafka(settings: &Settings, members: u64) -> Known {
     }
 }
 
-/// Nodes of a search engine vote unless configured not to.
+/// Decides whether the pods of an Elasticsearch or OpenSearch workload vote. They do, unless their settings exclude the
+/// master role.
 fn search(settings: &Settings) -> Known {
     let votes = |roles: &str| roles.trim().is_empty() || roles.contains("master") || roles.contains("cluster.manager");
     let is_non_voting = settings.value("node.roles").is_some_and(|roles| !votes(roles))
@@ -220,7 +223,8 @@ fn search(settings: &Settings) -> Known {
     }
 }
 
-/// The smallest member count at which a quorum applies, the quorum size, and the reason.
+/// Returns three values for a store with `replicas` members: the smallest number of members with which this kind of
+/// store can survive the loss of one, the number of members that must stay available, and a sentence that says why.
 pub fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
     let majority = replicas / 2 + 1;
     match known {

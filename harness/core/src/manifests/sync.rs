@@ -1,5 +1,5 @@
-//! When Argo CD applies an object during a sync, and when it deletes a hook.
-//! The rules are those of "Sync Phases and Waves" and "Helm Hooks" in its user guide.
+//! Determines when Argo CD applies an object during a sync, and when it deletes a hook. The rules come from "Sync
+//! Phases and Waves" and "Helm Hooks" in Argo CD's user guide.
 
 use crate::digest::hash_objects;
 use serde_json::Value;
@@ -26,7 +26,8 @@ pub enum SyncPhase {
     After,
 }
 
-/// A wave of a phase. Its objects are healthy before those of the next one are applied.
+/// One sync wave within one phase. Argo CD waits until the objects of a step are healthy before it begins the next
+/// step.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Step {
     pub phase: SyncPhase,
@@ -46,7 +47,7 @@ pub fn is_annotated(object: &Value) -> bool {
     [HOOK, WAVE].iter().any(|name| annotation(object, name).is_some())
 }
 
-/// Whether Argo CD takes an object for a hook, which includes those of Helm.
+/// Whether Argo CD treats the object as a hook. Helm hooks count too.
 pub fn is_hook(object: &Value) -> bool {
     annotation(object, HOOK).is_some() || annotation(object, HELM_HOOK).is_some_and(|events| events != "crd-install")
 }
@@ -56,7 +57,8 @@ pub fn wave(object: &Value) -> i64 {
     [WAVE, HELM_WEIGHT].iter().find_map(|name| annotation(object, name)?.parse().ok()).unwrap_or(0)
 }
 
-/// When a sync that succeeds applies an object: never, once, or in several phases.
+/// Returns the steps in which a successful sync applies the object. There are none for a skipped object, and several
+/// for a hook that runs in several phases.
 pub fn steps(object: &Value) -> BTreeSet<Step> {
     let events = match annotation(object, HOOK) {
         Some(_) => annotation_items(object, HOOK),
@@ -90,7 +92,8 @@ pub fn is_created_anew(object: &Value) -> bool {
     is_hook(object) && (is_replaced || object["metadata"]["generateName"].is_string())
 }
 
-/// Whether the object is a hook that has ended or is gone after a sync.
+/// Whether the object is a hook that does not outlast the sync: it is deleted afterwards, or it is a Job or a Pod that
+/// runs to completion.
 pub fn is_transient(object: &Value) -> bool {
     is_deleted_afterwards(object) || (is_hook(object) && (object["kind"] == "Job" || object["kind"] == "Pod"))
 }

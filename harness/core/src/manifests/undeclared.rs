@@ -1,5 +1,6 @@
-//! Ports that only a Service or a probe names. Containers need not declare their ports, so this is not necessarily an
-//! error; but only the real program can show whether it listens there.
+//! Finds ports that a Service or a probe targets but that no container declares. This is not necessarily an error,
+//! since containers need not declare their ports. However, a stub answers on such a port, so a run with stubs cannot
+//! show whether the real program listens there.
 
 use super::endpoint::Endpoint;
 use super::workload::{PROBES, Workload, container_ports};
@@ -160,7 +161,7 @@ mod tests {
             (&http, &json!({"port": 80, "targetPort": "http"}), &none, true, vec![]),
             (&http, &json!({"port": 9000}), &none, true, vec![9000]),
             (&http, &json!({"port": 53, "protocol": "UDP"}), &none, true, vec![]),
-            // The real program runs, or nothing is known of its ports.
+            // Nothing is reported if the real program runs, or if the pod declares no ports at all.
             (&http, &wrong, &none, false, vec![]),
             (&none, &wrong, &probe(8082), true, vec![]),
             (&http, &right, &probe(8080), true, vec![]),

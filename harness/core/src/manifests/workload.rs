@@ -23,7 +23,7 @@ pub struct Workload<'a> {
 pub struct RequiredObject<'a> {
     pub kind: &'static str,
     pub name: &'a str,
-    /// The key, where one is named.
+    /// The key of the Secret or ConfigMap, if the pods need a specific one.
     pub key: Option<&'a str>,
 }
 
@@ -128,7 +128,8 @@ impl<'a> Workload<'a> {
         }
     }
 
-    /// The replica count at deployment: from the manifest or, if unset there, from an autoscaler.
+    /// The replica count with which the workload is first deployed: `spec.replicas` if it is set, or else the
+    /// autoscaler's minimum.
     pub fn initial_replicas(&self) -> u64 {
         count(&self.manifest.object["spec"]["replicas"]).or(self.scaled_from).unwrap_or(1)
     }
@@ -138,7 +139,7 @@ impl<'a> Workload<'a> {
         self.containers_and_sidecars().flat_map(container_ports).collect()
     }
 
-    /// A port by number or name.
+    /// Resolves a port that is given by number or by name to its number.
     pub fn port(&self, port: &Value) -> Option<u16> {
         match port.as_str() {
             Some(name) => self.listed_ports().into_iter().find(|(known, _)| known == name).map(|(_, number)| number),
@@ -255,7 +256,7 @@ pub fn references<'a>(spec: &'a Value) -> Vec<PodReference<'a>> {
     needs
 }
 
-/// A container's probe fields, most informative first.
+/// The names of a container's probe fields, in the order in which they are searched for a port's protocol and path.
 pub const PROBES: [&str; 3] = ["readinessProbe", "livenessProbe", "startupProbe"];
 
 /// TCP ports of a container, with names.
@@ -266,7 +267,7 @@ pub fn container_ports(container: &Value) -> impl Iterator<Item = (String, u16)>
     })
 }
 
-/// The path of an `httpGet` as the kubelet requests it, which adds a missing slash.
+/// Returns the path of an `httpGet` probe. A missing leading slash is added, as the kubelet does.
 fn probed_path(get: &Value) -> String {
     let path = get["path"].as_str().unwrap_or_default();
     format!("/{}", path.strip_prefix('/').unwrap_or(path))

@@ -1,11 +1,11 @@
 //! Judges one cell of the network matrix from its probes.
 //!
-//! A timeout proves that a policy denied the connection only if the same target answered another client before and
-//! after the probe. An answer proves that the connection got through.
+//! An answer proves that the connection got through. A timeout proves that a policy denied the connection only if the
+//! same target answered another client both before and after the probe. Those two connections are the *control probes*.
 //!
-//! A refusal by the target's host also counts as an answer, unless the policies of this cluster deny connections by
-//! rejecting them. However, a port that the contract documents must be usable: if that port refuses every client, the
-//! promise fails.
+//! "Connection refused" also counts as an answer, because the packet reached the target's host. There are two
+//! exceptions. On a cluster whose NetworkPolicies reject connections instead of dropping them, the refusal may come
+//! from a policy. And if the contract documents a port that refuses every client, the cell fails.
 
 use super::{CellFinding, Doubt, NotProbed, ProbeResult};
 use crate::check::Outcome;
@@ -22,7 +22,8 @@ pub enum Enforcement {
     Rejects,
 }
 
-/// How a target answered an allowed client, before and after the probe. `None`: it answered no client.
+/// The results of connecting to the target from an allowed client, before and after the probe. A field is `None` if the
+/// target answered no client at that time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlProbes {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -109,7 +110,8 @@ pub fn judge(
         way if !is_conclusive(probed, *way) => Some((*probed, unanswered(probed.control))),
         _ => None,
     });
-    // Prefer doubts that a rerun could resolve; no run can resolve a closed port.
+    // Report a probe of a closed port only if no other probe is unclear. A rerun may resolve the other doubts, but a
+    // closed port would give the same result again.
     match unclear.min_by_key(|(probed, _)| is_closed(probed)) {
         Some((probed, doubt)) => {
             let outcome = (!is_closed(probed)).then_some(Outcome::Inconclusive);
@@ -222,7 +224,7 @@ mod tests {
             (&allowed, true, Refused, BOTH, Drops, Some(Passed)),
             (&allowed, true, Open, CLOSED, Drops, Some(Passed)),
             (&allowed, false, Refused, CLOSED, Drops, Some(Passed)),
-            // No run can distinguish a policy rejection from a refusal by the host.
+            // If policies reject connections, a closed port looks the same as a denial, so there is no outcome.
             (&allowed, true, Refused, CLOSED, Rejects, None),
             (&denied, false, Refused, CLOSED, Rejects, None),
             (&denied, true, Timeout, CLOSED, Drops, Some(Passed)),

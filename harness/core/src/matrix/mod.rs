@@ -172,7 +172,8 @@ pub struct Tally {
 }
 
 impl Matrix {
-    /// The matrix for an unconfirmed table: no cell passes or fails, and differences are warnings.
+    /// Adjusts the outcomes for a contract whose table of allowed connections no person has confirmed yet. Passed cells
+    /// lose their outcome, and failed or inconclusive cells become warnings.
     pub fn unconfirmed(mut self) -> Self {
         for cell in &mut self.cells {
             match cell.outcome {

@@ -86,7 +86,8 @@ impl MatrixProbes {
         Matrix { cells: self.cells.iter().map(|cell| cell.judged(self.enforcement)).collect() }
     }
 
-    /// One result for each source. A source gets no result if the contract decides none of its connections.
+    /// Returns one result for each source. A source gets no result if the contract neither allows nor denies any of its
+    /// connections.
     pub fn check(&self) -> Vec<CheckResult> {
         let matrix = self.matrix();
         let sources = matrix.cells.chunk_by(|one, next| one.from == next.from);

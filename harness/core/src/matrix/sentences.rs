@@ -93,7 +93,8 @@ pub(super) fn unexpected(cell: &Cell) -> String {
     format!("{} {port}: expected {expected}, seen {seen}: {finding}{policies}", cell.to)
 }
 
-/// One sentence about the first connection of a source that is not as promised.
+/// Summarizes the unexpected connections from one source in a sentence, which describes `first` and counts the
+/// `others`.
 pub(super) fn reached(first: &Cell, others: usize) -> String {
     let from = &first.from;
     let to = &first.to;

@@ -14,7 +14,7 @@ static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(r"-----BEGIN {WHAT}-+[\s\S]*?(?:-+END {WHAT}-+|\z)"))
 });
 
-/// The remainder of a block whose BEGIN line is truncated.
+/// Matches the end of a private key block whose BEGIN line was cut off, as in the tail of a log.
 static TAIL: LazyLock<Regex> = LazyLock::new(|| {
     compiled(concat!(
         r"(?m)(?:^(?:[0-9]{4}-[0-9T:.+Z-]+ )?[ \t]*(?:[A-Za-z0-9+/]{4,}={0,3}|[A-Za-z0-9+/]{1,3}=)\r?\n)*",
@@ -68,15 +68,15 @@ static WEBHOOK: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(r#"(?:{})([^\s"'<>\\]{{8,}})"#, services.join("|")))
 });
 
-/// A password on its own line, below a line that announces it.
+/// Matches a password that is alone on its line, after a line such as `Use the following password:`.
 static ON_NEXT_LINE: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(
         r"(?im)\b(?:password|passphrase|token)\b[^\n]*:[ \t\r]*\n(?:{TIME}[ \t\r]*\n){{0,3}}{TIME}[ \t]*({MIXED})[ \t\r]*$"
     ))
 });
 
-/// A secret-like YAML key whose value is a block scalar. Group 1 is the key's indentation, which the value's lines
-/// exceed.
+/// Matches a secret-like YAML key that begins a block scalar, such as `password: |`. Group 1 is the key's indentation.
+/// The following lines belong to the value as long as they are indented further.
 static BLOCK_SCALAR: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(r"(?im-u)^{TIME}( *(?:- )?)[\w./-]*(?:{NAMES}){ENDS}: +[|>][0-9+-]{{0,2}} *\r?\n"))
 });
@@ -90,7 +90,7 @@ static LINE: LazyLock<Regex> = LazyLock::new(|| compiled(&format!(r"(?m)^{TIME}(
 /// A value that is not an ordinary word: it has letters next to digits, or special characters.
 pub const MIXED: &str = r#"[^\s"'<>]{3,}(?:[A-Za-z][0-9]|[0-9][A-Za-z]|[!#$%^&*+])[^\s"'<>]*|[^\s"'<>]*(?:[A-Za-z][0-9]|[0-9][A-Za-z]|[!#$%^&*+])[^\s"'<>]{3,}"#;
 
-/// The spans of all such secrets in a text.
+/// Returns the spans of the secrets in `text` that the patterns of this module match.
 pub fn found(text: &str) -> Vec<Span> {
     let mut spans: Vec<Span> = TOKEN.find_iter(text).map(|found| found.range()).collect();
     let parts = [&*WEBHOOK, &*ON_NEXT_LINE].into_iter().flat_map(|pattern| pattern.captures_iter(text));

@@ -1,6 +1,6 @@
 //! Redacts findings. The fixed wording of a finding's message often looks like a secret, as in
-//! `API token of web: mounted`. Secret patterns are therefore first searched for in the values from which the message
-//! was built, and in the message itself only if a value contains a secret.
+//! `API token of web: mounted`, and must not be redacted. The secret patterns are therefore applied to the values from
+//! which the message was built. They are applied to the message itself only if one of those values contains a secret.
 
 use serde_json::{Map, Value};
 

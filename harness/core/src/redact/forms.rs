@@ -1,5 +1,5 @@
-//! The forms in which a secret value is searched for: the value, the secrets embedded in it, and the encodings that
-//! [`view`] does not decode.
+//! Lists the strings to search for in order to find one secret value: the value itself, any secrets embedded in it, and
+//! their encodings, such as base64 and hex. Encodings that [`view`] decodes are not listed.
 
 use super::compiled;
 use super::{shape, view};
@@ -15,10 +15,12 @@ const SHORTEST_LINE: usize = 8;
 /// Minimum length for a value to be searched for in upper and lower case too. Shorter values are often ordinary words.
 const SHORTEST_RECASED: usize = 12;
 
-/// Longer values are searched for only verbatim and in base64: files are not printed in other encodings.
+/// The maximum length of a value that is also searched for in hex and in double base64. A longer value is a file, and
+/// programs do not print files in those encodings.
 const LONGEST_ENCODED: usize = 4096;
 
-/// Longer values are not searched for as byte lists; their lines are.
+/// The maximum length of a value that is also searched for as a list of bytes. The lines of a longer value are still
+/// searched for in that form.
 const LONGEST_LISTED: usize = 512;
 
 /// Configuration lines that reveal nothing: brackets, headings, comments, and boolean or numeric settings.
@@ -35,7 +37,7 @@ pub fn parts(value: &[u8]) -> Vec<Vec<u8>> {
     parts.push(text.trim().as_bytes().to_vec());
     for value in shape::values(text) {
         parts.extend(credentials(&value));
-        // A key in JSON.
+        // A private key in a JSON string has its line breaks escaped as `\n`.
         parts.extend(lines(&value.replace(r"\n", "\n")));
         parts.push(value.into_bytes());
     }
@@ -64,7 +66,8 @@ fn credentials(value: &str) -> Vec<Vec<u8>> {
     password.into_iter().chain([decoded.into_bytes()]).collect()
 }
 
-/// The forms that a value may take in decoded text.
+/// Returns the spellings of a value to search for: verbatim, in upper and lower case, in base64, in hex, and as lists
+/// of bytes.
 pub fn forms(value: &[u8]) -> Vec<String> {
     let mut forms = aligned(value);
     let padded = STANDARD.encode(value);
@@ -105,8 +108,9 @@ fn listed(value: &[u8]) -> Vec<String> {
     hex.chain(decimal).collect()
 }
 
-/// The value's base64 forms at each of the three alignments within a longer encoded text. The first and last characters
-/// are dropped where they depend on neighbouring bytes.
+/// Returns the strings that the value may become when it is part of a longer base64-encoded text, such as
+/// `user:PASSWORD` in a Basic header. Base64 encodes groups of three bytes, so the result depends on the value's offset
+/// modulo three. Characters at either end that also depend on neighbouring bytes are dropped.
 fn aligned(value: &[u8]) -> Vec<String> {
     let mut forms = Vec::new();
     for offset in 0..3_usize {

@@ -1,4 +1,5 @@
-//! Values that appear in the position of a secret but are not secrets.
+//! Recognizes values that stand where a secret is expected but are not secrets, as in `password: $(DB_PASSWORD)` or
+//! `token: expired`.
 
 use super::REDACTED;
 use super::compiled;
@@ -116,8 +117,8 @@ pub fn is_reference(value: &str) -> bool {
     value.is_empty() || is_redacted(value) || REFERENCE.is_match(value)
 }
 
-/// Whether the value is the path of a key file. A setting that is named like a key holds such a path as often as it
-/// holds the key itself.
+/// Whether the value is the path of a key file, as in `TLS_KEY=/etc/tls/tls.key`. A setting with such a name often
+/// holds the path instead of the key itself.
 pub fn is_key_file(value: &str) -> bool {
     is_path(value) && [".key", ".pem"].iter().any(|end| value.ends_with(end))
 }
@@ -135,7 +136,8 @@ pub fn is_harmless(value: &str) -> bool {
     let is_punctuation = !value.contains(|letter: char| letter.is_alphanumeric());
     let is_small_number = value.len() < 4 && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     let is_format_specifier = value.len() == 2 && value.starts_with('%');
-    // A quote before one of these characters is a closing quote, and a second colon is a `::` path separator.
+    // A value that starts with one of these characters was matched by mistake. In `msg="invalid token:" err="x"`, the
+    // closing quote looks like the start of a value, and in `Token::new`, the second colon does.
     let is_syntax = value.starts_with([' ', ',', '}', ')', ']', ':']);
     is_reference(value)
         || is_punctuation
@@ -146,7 +148,8 @@ pub fn is_harmless(value: &str) -> bool {
         || begins_with_word(value)
 }
 
-/// Whether a word that follows a keyword such as `password` is prose: one of the words above, or an inflected verb.
+/// Whether a word that follows a keyword such as `password` is ordinary prose. It is if it is in `PROSE_WORDS`, or if
+/// it is in lower case and ends with `ed`, `ing` or `tion`.
 pub fn is_prose_word(word: &str) -> bool {
     let is_lower_case = word.bytes().all(|byte| byte.is_ascii_lowercase());
     let is_inflected = is_lower_case && ["ed", "ing", "tion"].iter().any(|end| word.ends_with(end));

@@ -15,8 +15,8 @@ static PUBLIC: LazyLock<Regex> = LazyLock::new(|| {
     ))
 });
 
-/// Matches one piece of a name: a word, or a run of capitals or digits. Names consist of a few long pieces, and keys of
-/// many short ones.
+/// Matches one piece of an identifier: a word, a run of capitals, or a run of digits. A name such as
+/// `ServiceAccountName` splits into a few long pieces, whereas a random key splits into many short ones.
 static PIECE: LazyLock<Regex> = LazyLock::new(|| compiled("[A-Z]?[a-z]+|[A-Z]+|[0-9]+"));
 
 static UUID: LazyLock<Regex> = LazyLock::new(|| compiled("^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"));
@@ -27,7 +27,8 @@ const VERSION_WORDS: [&str; 15] = [
     "tag", "vcs", "version",
 ];
 
-/// If a setting's name contains one of these words, a less random value already counts as a key.
+/// If a setting's name contains one of these words, a weaker test of randomness applies to its value, so that even
+/// `harbour2024x` counts as a key.
 const SECRET_WORDS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
 
 /// Finds the secret keys in `value`. `name` is the name of the variable or ConfigMap entry that has this value.
@@ -60,9 +61,12 @@ fn candidates(word: &str) -> Vec<&str> {
     tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
 }
 
-/// Whether a hexadecimal number is labelled as a version, such as a commit id. `before` is the text that precedes the
-/// number in its line. The label is either the last word of that text, or the key that the number is assigned to. If
-/// the line has no such key, the `name` of the whole setting is used as the key.
+/// Whether a hexadecimal number is labelled as a version or a commit id. `before` is the text that precedes the number
+/// in its line. Two words are compared with `VERSION_WORDS`:
+///
+/// - The word directly before the number, such as `revision` in `revision: HEX`.
+/// - The last word of the key that the number is assigned to, such as `image` in `image: shop/web:HEX`. If the line has
+///   no key, the last word of the setting's `name` is used, such as `COMMIT` in `GIT_COMMIT`.
 fn is_named_version(name: &str, before: &str) -> bool {
     let key = before.trim_end_matches(|letter| !tokens::is_end(letter));
     let is_filler =
@@ -89,8 +93,8 @@ fn is_hex(run: &str) -> bool {
 /// Whether a run of letters and digits looks random, unlike a name, a quantity or a time.
 fn is_random(run: &str) -> bool {
     if run.len() >= 24 && PIECE.find(run).is_some_and(|piece| piece.len() == run.len()) {
-        // The run is all digits, or all letters of one case. Concatenated words would have more vowels than a random
-        // key.
+        // The run is all digits, or all letters of one case. It counts as random if less than 30% of it is vowels,
+        // which excludes joined words such as `validatingwebhookconfigurations`.
         return 10 * run.matches(|letter| "aeiouAEIOU".contains(letter)).count() < 3 * run.len();
     }
     if run.len() < 10 || run.bytes().filter(u8::is_ascii_alphabetic).count() < 4 {

@@ -33,8 +33,9 @@ const COMMON: [&str; 14] = [
     "postgresql",
 ];
 
-/// Values that are not searched for, although they were found under a secret-like name outside of a Secret: words such
-/// as `enabled`, and passwords that are just a program's name.
+/// Values that are not searched for even if a variable or an option with a secret-like name has them. They are ordinary
+/// words, as in `AUTH=enabled`, or default passwords that are just a program's name. This list does not apply to the
+/// values of Secrets.
 const COMMON_OUTSIDE_SECRETS: [&str; 18] = [
     "enabled",
     "optional",
@@ -56,14 +57,15 @@ const COMMON_OUTSIDE_SECRETS: [&str; 18] = [
     "elastic",
 ];
 
-/// The known values and the automata that match all of them in one pass.
+/// The secret values that have been learned so far, and the Aho-Corasick matchers that find all of them in one pass.
 #[derive(Debug, Clone, Default)]
 pub struct Known {
     forms: BTreeSet<String>,
     finder: Option<AhoCorasick>,
     /// Matches the values that are long enough to be wrapped across lines.
     wrapped_finder: Option<AhoCorasick>,
-    /// Names of objects and the like, which are not secrets even under a secret-like key.
+    /// Object names, labels and image names. Such a name is not learned as a secret even if it is the value of a
+    /// secret-like key, as in `auth-secret: orders-login`.
     names: BTreeSet<String>,
     /// Matches public names. A secret value is not redacted where it is part of one.
     public: Option<AhoCorasick>,
@@ -103,7 +105,8 @@ impl Known {
         extended
     }
 
-    /// The tokens that may be secrets in a document stored in a Secret.
+    /// Returns the random-looking words in a Secret's value. The value may be a whole configuration file, of which a
+    /// program logs only the password.
     fn within(&self, document: &[u8]) -> Vec<Vec<u8>> {
         let candidate = |token: &str| Candidate { value: token.to_owned(), is_sure: false };
         let candidates = std::str::from_utf8(document).into_iter().flat_map(tokens::random_words).map(candidate);
@@ -121,7 +124,7 @@ impl Known {
             && (candidate.is_sure || !is_word())
     }
 
-    /// Secret keys whose values are too short to search for.
+    /// Returns the keys of Secrets whose values are too short to search for, each as `KEY of NAMESPACE/NAME`.
     pub fn too_short(&self) -> &BTreeSet<String> {
         &self.short
     }
@@ -146,7 +149,8 @@ impl Known {
         self.outside_of_names(spans, text)
     }
 
-    /// Drops spans that lie within a public name: `shop` reveals nothing in `shop-control-plane`.
+    /// Drops the matches that lie within a public name. For example, if `shopping` is a secret value, it is not
+    /// redacted in the node name `shopping-control-plane`.
     fn outside_of_names(&self, mut spans: Vec<Span>, text: &[u8]) -> Vec<Span> {
         let Some(public) = self.public.as_ref().filter(|_| !spans.is_empty()) else { return spans };
         // The matches do not overlap, so both their starts and their ends ascend.
@@ -174,7 +178,8 @@ fn plain(value: &[u8]) -> String {
     String::from_utf8_lossy(value).trim().to_lowercase()
 }
 
-/// Prefers the longest match, so that a shorter form does not leave part of an encoding unredacted.
+/// Builds a matcher for these forms. It prefers the longest match, so that a form which is a prefix of another does not
+/// leave the rest of the longer one unredacted.
 fn finder<T: AsRef<[u8]>>(forms: &BTreeSet<T>) -> Option<AhoCorasick> {
     AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(forms).ok()
 }
@@ -185,7 +190,7 @@ fn public_finder(names: &BTreeSet<String>) -> Option<AhoCorasick> {
     AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).ascii_case_insensitive(true).build(names).ok()
 }
 
-/// The spans that match. A numeric value does not match inside a longer number.
+/// Returns the spans of `text` that `finder` matches, except for numbers that are only part of a longer number.
 fn matches(finder: &AhoCorasick, text: &[u8]) -> Vec<Span> {
     let is_digit = |at: usize| text.get(at).is_some_and(u8::is_ascii_digit);
     let found = finder.find_iter(text).map(|found| found.range());

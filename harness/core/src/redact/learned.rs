@@ -1,5 +1,6 @@
-//! Extracts secrets from objects: Secret values, values that look like secrets or have a secret-like name, and names
-//! that are not secrets.
+//! Collects from Kubernetes objects the values that must be redacted everywhere: the values of Secrets, and other
+//! values that look like secrets or have a secret-like name. Also collects the names in those objects, which must stay
+//! readable.
 
 use super::object::{self, Sensitivity};
 use super::{keys, shape};
@@ -21,7 +22,7 @@ pub struct Entry {
     pub value: Vec<u8>,
 }
 
-/// A value that is redacted in its own object and should therefore be redacted elsewhere too.
+/// A probable secret that was found outside of a Secret, such as the value of a variable named `DB_PASSWORD`.
 #[derive(Debug)]
 pub struct Candidate {
     pub value: String,
@@ -41,7 +42,8 @@ impl Learned {
         if let Some(last) = object::last_applied(object) {
             self.add(&last);
         }
-        // Helm's record of a release is the whole chart, compressed: too large to search for.
+        // Skip the Secret in which Helm stores a release. It holds the whole compressed chart, which is too large to
+        // search for.
         if object::is_secret(object) && object["type"] != "helm.sh/release.v1" {
             self.secrets.extend(entries(object));
         }
@@ -73,7 +75,8 @@ impl Learned {
                         ) => {
                             self.names.push(name.clone());
                         }
-                        // An image's tag may be a commit id.
+                        // Record the tag as a name too, because a commit id in a tag would otherwise look like a secret
+                        // key.
                         ("image", Value::String(image)) => {
                             self.names.extend(image.split([':', '@']).chain([image.as_str()]).map(str::to_owned));
                         }

@@ -67,7 +67,7 @@ pub const REDACTED: &str = "REDACTED";
 #[derive(Debug, Clone, Default)]
 pub struct Redactor {
     known: Arc<RwLock<Arc<Known>>>,
-    /// Public names, in lower case.
+    /// The names that are never redacted, in lower case.
     public: Arc<BTreeSet<String>>,
     /// Names of Secret objects.
     secret_objects: Arc<BTreeSet<String>>,
@@ -88,8 +88,8 @@ impl Redactor {
         Self { secret_objects: Arc::new(secret_objects.into_iter().collect()), ..self }
     }
 
-    /// Adds the secrets in these objects to the known values: Secret data, and values in other objects that are
-    /// redacted by position or pattern.
+    /// Learns the secrets in these objects, so that they are redacted from any later text. These are the values of
+    /// Secrets, and the values in other objects that look like secrets or have a secret-like name.
     pub fn learn<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) {
         self.add(Learned::from_objects(objects));
     }
@@ -111,7 +111,7 @@ impl Redactor {
         *known = Arc::new(known.with(learned, &self.public));
     }
 
-    /// Secret keys whose values are too short to search for, and so may appear in output.
+    /// Returns the keys of Secrets whose values are too short to search for. Those values may appear in the output.
     pub fn too_short(&self) -> BTreeSet<String> {
         self.current().too_short().clone()
     }
@@ -120,8 +120,8 @@ impl Redactor {
         self.known.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Redacts known values in JSON Lines and keeps them parseable: no pattern matching, and only string values change,
-    /// never numbers or field names.
+    /// Redacts known secret values in JSON Lines. Only string values are changed, never numbers or field names, so that
+    /// each line stays valid JSON. Unlike [`Self::text`], this does not redact text that merely looks like a secret.
     pub fn lines(&self, text: &str) -> String {
         let known = self.current();
         let without = |text: &str| known.without(text).into_owned();
@@ -146,8 +146,9 @@ impl Redactor {
         object::redacted(object, &|text| self.text(text))
     }
 
-    /// Redacts every string in an event. Schema keywords are kept even if they contain a secret such as `backup`: they
-    /// are public, and the event cannot be deserialized without them.
+    /// Redacts every string in an event, except for the keywords of the event's own schema, such as the names of enum
+    /// variants. A keyword is kept even if a Secret happens to have the same value, because it is public and the event
+    /// cannot be deserialized without it.
     ///
     /// # Errors
     /// The redacted event cannot be deserialized.

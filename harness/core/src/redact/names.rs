@@ -16,7 +16,8 @@ pub const NAMES: &str = concat!(
     r"|(?:routing|service|integration|license)_key|(?-i:[A-Z0-9]_(?:KEY|PASS|AUTH|CREDS?|SALT|PW)|[a-z0-9]Pass)"
 );
 
-/// Suffixes that do not change a name's meaning, unlike the `Name` in `secretName`.
+/// Suffixes that may follow a secret-like name, as in `passwordHash` or `TOKEN_2`. `Name` is not among them, because
+/// `secretName` holds no secret.
 pub const ENDS: &str = r"(?:[_-]?(?:value|key|id|data|hash|[0-9]+))?";
 
 /// Flags whose next word is a secret.
@@ -49,7 +50,8 @@ pub fn is_secret_variable(name: &str) -> bool {
     NAME.is_match(name) || VARIABLE.is_match(name)
 }
 
-/// Whether this is a connection string. A URL without user info is only an address.
+/// Whether a setting is a connection string that may contain a password, judging by a name such as `DB_DSN`. A URL
+/// without user info does not count.
 pub fn is_connection(name: &str, value: &str) -> bool {
     let is_plain_address = value.contains("://") && !value.contains('@');
     CONNECTION.is_match(name) && !value.is_empty() && !is_plain_address
@@ -79,20 +81,20 @@ impl Command {
         }
     }
 
-    /// Whether the word after this one is a secret.
+    /// Whether the argument that follows `word` is a secret, as after `--password`.
     pub fn announces_secret(self, word: &str) -> bool {
         let is_flag = FLAG.is_match(word) && !word.starts_with("--no-");
         let is_short = (self.redis && word == "-a") || (self.mongo && word == "-p");
         is_flag || is_short || (self.curl && ["-u", "--user"].contains(&word))
     }
 
-    /// Whether the word after this one may be a secret. MySQL parses it as a database name, but it is often meant as
-    /// the password.
+    /// Whether the argument that follows `word` may be a secret. This applies to `mysql -p WORD`: MySQL reads `WORD` as
+    /// a database name, but users often put the password there by mistake.
     pub fn may_announce_secret(self, word: &str) -> bool {
         self.mysql && word == "-p"
     }
 
-    /// Whether the word itself contains a secret.
+    /// Whether `word` itself contains a secret, as in `mysql -pSECRET` or in the Redis ACL rule `>SECRET`.
     pub fn is_secret(self, word: &str) -> bool {
         let is_longer_than = |flag: &str| word.strip_prefix(flag).is_some_and(|rest| !rest.is_empty());
         (self.mysql && is_longer_than("-p")) || (self.curl && is_longer_than("-u")) || (self.acl && is_longer_than(">"))

@@ -24,7 +24,8 @@ pub enum Sensitivity {
 
 type Visit<'a> = dyn FnMut(Sensitivity, &mut String) + 'a;
 
-/// Whether the object is a Secret. List items have no `kind`, so they are recognized by `type` and `data`.
+/// Whether the object is a Secret. The items of a list response from the API server have no `kind`, so such an item is
+/// recognized by its `type` and `data` fields.
 pub fn is_secret(object: &Value) -> bool {
     object["kind"] == "Secret" || (object["kind"].is_null() && object["type"].is_string() && object["data"].is_object())
 }
@@ -55,8 +56,8 @@ pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
     object
 }
 
-/// Visits every string of an object with its classification. References to secrets stored elsewhere do not count as
-/// secrets.
+/// Calls `visit` for each string in an object, with the string's [`Sensitivity`]. A reference such as `$(DB_PASSWORD)`
+/// is skipped where a secret is expected.
 pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
     let secret = is_secret(object);
     let kind = object["kind"].clone();
@@ -129,7 +130,8 @@ fn entries(fields: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     }
 }
 
-/// Visits values under user-defined names.
+/// Visits a map whose keys the user chooses, such as annotations or a ConfigMap's data. Each key is treated like the
+/// name of an environment variable.
 fn variables(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
     for (name, value) in entries {
         match value {

@@ -6,7 +6,8 @@ use super::spans::Span;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// A name and its value, perhaps on the next line. Without quotes the value goes to the end of its line.
+/// Matches `name: X` followed by `value: Y`, on the same line or the next. An unquoted value extends to the end of its
+/// line.
 static PAIR: LazyLock<Regex> = LazyLock::new(|| {
     compiled(concat!(
         r#"(?-u:\b)[Nn]ame\\?["']?[ \t]*[:=][ \t]*\\?["']?([0-9A-Za-z_./-]+)\\?["']?[ \t]*,?\s*"#,

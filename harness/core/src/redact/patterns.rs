@@ -1,4 +1,5 @@
-//! Regexes for the context around secrets in text, and keywords that prefilter them: most log lines contain no keyword.
+//! Regexes that find a secret by the text around it, such as `password=`. Each regex has keywords, and runs only on
+//! lines that contain one of them. This saves time, because most log lines contain no keyword.
 
 use super::blocks::MIXED;
 use super::compiled;
@@ -60,7 +61,8 @@ static FINDER: LazyLock<AhoCorasick> = LazyLock::new(|| {
     AhoCorasick::builder().ascii_case_insensitive(true).build(WORDS).expect("the words are constants of this module")
 });
 
-/// The keyword matches in a text, in ascending order, each with its bit in a mask.
+/// Finds the keywords of `WORDS` in a text, from left to right. Yields the span of each, and a mask in which only that
+/// keyword's bit is set.
 pub fn words(text: &str) -> impl Iterator<Item = (Span, u32)> {
     FINDER.find_overlapping_iter(text).map(|found| (found.range(), 1 << found.pattern().as_u32()))
 }
@@ -73,8 +75,8 @@ fn mask(words: &[&str]) -> u32 {
 pub static URLS: LazyLock<u32> = LazyLock::new(|| mask(URL_KEYWORDS));
 pub static NAMED: LazyLock<u32> = LazyLock::new(|| mask(NAME_KEYWORDS));
 
-/// Restricts `\w` and `\b` to ASCII, like the names. Unicode classes make the automata huge, and slow on non-ASCII
-/// text.
+/// Restricts `\w` and `\b` in a pattern to ASCII, which suffices for the names of secrets. Unicode classes make the
+/// compiled regexes huge, and slow on non-ASCII text.
 fn in_ascii(pattern: &str) -> String {
     pattern.replace(r"[\w", "[0-9A-Za-z_").replace(r"\b", r"(?-u:\b)")
 }
@@ -85,7 +87,8 @@ const SECRET_NOUNS: &str = "(?:password|passphrase|secret|token|api[ -]?key|acce
 /// Adjectives with which servers announce a generated secret.
 const GENERATED: &str = "(?:generated|created|temporary|initial|default|random|one-time)";
 
-/// An argument after `-p` that MySQL would parse as a database name, but that does not look like one.
+/// Matches a word that looks more like a password than like a database name. It is used for `mysql -p WORD`, where
+/// MySQL expects a database name but users often put the password.
 const NO_DATABASE: &str = r#"[^\s"'|;&\\-][^\s"'|;&\\]*(?:[a-z][A-Z]|[0-9][A-Za-z]|-[a-z]+-)[^\s"'|;&\\]*"#;
 
 /// Patterns whose second group is the secret, each with a keyword mask. A line can match only if it contains one of the
@@ -118,7 +121,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
         (&["new value"], format!(r"(?i)(\bnew value:[ \t]+)({MIXED})")),
         (&["login code"], format!(r"(?i)(\blogin code(?:[ \t]+is)?:?[ \t]+)({MIXED}|[0-9]{{4,}})")),
         (&["key"], format!(r"(?i)(\b(?:unseal|recovery) key(?: [0-9]+)?:[ \t]+)({MIXED})")),
-        // runc quotes a binary value that it refuses, with the escapes of Go.
+        // runc rejects an environment variable that contains a NUL byte, and quotes the value in its error message.
         (&["environment variable"], r#"(\benvironment variable\b[^\n"]*\bnul[^\n"]*"[^\n"=]+=)(.+)""#.to_owned()),
         // SQL statements.
         (&["identified by"], r#"(?i)(\bidentified by[ \t]+(?:password[ \t]+)?)("[^"]+"|'[^']+')"#.to_owned()),
@@ -143,7 +146,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             ),
         ),
         (NAME_KEYWORDS, format!(r#"(?i)(\\?["']?\b[\w./-]*(?:{NAMES}){ENDS}\\?["']?(?:[ \t]*=>?|:)[ \t]*)({VALUE})"#)),
-        // A name with an object that holds the value.
+        // A secret-like name whose value is an object, as in `"Password": {"value": "abc"}`.
         (
             &["value"],
             format!(
@@ -155,7 +158,8 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             &["pass"],
             r#"(?i)(\b(?:machine[ \t]+\S+|default)[ \t]+login[ \t]+\S+[ \t]+password[ \t]+)([^\s"'\\]+)"#.to_owned(),
         ),
-        // An unquoted value may start with a bracket where it cannot be structured data.
+        // An unquoted value that starts with a bracket, as in `PASSWORD={abc`. It must contain no `:` or `=`, which
+        // would indicate structured data.
         (NAME_KEYWORDS, format!(r#"(?i)(\b[\w./-]*(?:{NAMES}){ENDS}=)([{{(\[<][^\s"'\\:=]{{3,}})"#)),
         (&["pass"], format!(r"(?i)(\bpass=)({VALUE})")),
         // A YAML line: the rest of the line is the value.
@@ -217,7 +221,8 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
     patterns.iter().map(|(words, pattern)| (mask(words), compiled(&format!("(?m){}", in_ascii(pattern))))).collect()
 });
 
-/// Pairs of patterns: a context that contains secrets, and each secret within it.
+/// Patterns for text that can hold several secrets: a Cookie header, and a Redis ACL rule. Each entry has a keyword
+/// mask, a pattern for the whole text, and a pattern for one secret within it.
 pub static WITHIN: LazyLock<[(u32, Regex, Regex); 2]> = LazyLock::new(|| {
     [
         (

@@ -1,12 +1,14 @@
-//! Detects plaintext secrets in manifests. Redaction errs towards hiding, but a match here is reported as a lint
-//! finding, so paths, references, code and sort keys are excluded.
+//! Detects plaintext secrets in manifests, for `gauntlet lint`. These tests are stricter than those for redaction,
+//! because a false match here is reported to the user. Paths, references, code and names such as `SORT_KEY` are
+//! therefore excluded.
 
 use super::{harmless, names, sentences, shape, url};
 
 /// Whether a name is a key of one of the system's own Secrets.
 pub type IsKey<'a> = &'a dyn Fn(&str) -> bool;
 
-/// Whether a variable has a plaintext secret as its value. Also used for entries that may become variables.
+/// Whether a variable has a plaintext secret as its value. This is also used for ConfigMap entries, which may become
+/// variables.
 pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
     // Sort keys and partition keys are not secrets.
     let is_other_key =
@@ -48,7 +50,8 @@ fn is_in_line(line: &str, is_key: IsKey<'_>) -> bool {
     assigns_secret || has_password(line) || (is_directive && words.next().is_some_and(|word| is_word(&bare(word))))
 }
 
-/// Whether a named value in a text is a secret. Unless the name denotes a password, the value must look random.
+/// Whether `value`, which is assigned to `name`, is a secret. The value must look random, unless `is_certain` is set or
+/// the name contains `pass`.
 fn is_secret_value(name: &str, value: &str, is_certain: bool) -> bool {
     let is_certain = is_certain || name.to_lowercase().contains("pass");
     is_word(value) && (is_certain || sentences::is_random(value))

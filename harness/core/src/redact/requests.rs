@@ -1,5 +1,5 @@
-//! Credentials that are written out in the requests of a contract: in `basicAuth`, headers, URLs and bodies. Also finds
-//! credentials in the containers of its clients.
+//! Finds the literal credentials in a contract: in the `basicAuth`, headers, URLs and bodies of its requests, and in
+//! the commands and variables of the user's own client containers.
 
 use super::learned::Candidate;
 use super::{names, shape};
@@ -89,7 +89,7 @@ impl Credentials {
         }
     }
 
-    /// A URL or a body, which may have parameters.
+    /// Adds the credentials in a URL or a request body, including those in its `name=value` parameters.
     fn text(&mut self, text: &str) {
         self.named("", text);
         for (name, value) in text.split(['?', '&']).filter_map(|parameter| parameter.split_once('=')) {

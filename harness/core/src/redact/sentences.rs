@@ -6,8 +6,9 @@ use super::{REDACTED, harmless, tokens};
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// Shorter words count as secrets only where the context is unambiguous.
+/// The minimum length of a word that counts as a secret only because it looks random.
 const SHORTEST_RANDOM: usize = 8;
+/// The minimum length of a word that the context marks as a secret, as in `password hunter was rejected`.
 const SHORTEST: usize = 4;
 
 /// A keyword that denotes a secret, and the word after it.
@@ -22,10 +23,11 @@ static KEYWORD_AND_VALUE: LazyLock<Regex> = LazyLock::new(|| {
 static REFUSED: LazyLock<Regex> =
     LazyLock::new(|| compiled(r"(?i)^[,;]?[ \t]+(?:(?:is|was|has been)[ \t]+)?(?:refused|rejected)(?-u:\b)"));
 
-/// Like `REFUSED`, but only for passwords.
+/// Text such as ` for user`, as in `wrong password hunter for user bob`. The word between `password` and this text is a
+/// secret, unless that word is ordinary prose.
 static FOR_USER: LazyLock<Regex> = LazyLock::new(|| compiled(r"(?i)^[ \t]+for[ \t]+(?:user|role|account)(?-u:\b)"));
 
-/// A `user=bob` after a keyword is another log field, not a secret.
+/// Matches a log field such as `user=bob`. In `got token user=bob`, the word after `token` is not a secret.
 static FIELD: LazyLock<Regex> = LazyLock::new(|| compiled(r"^[A-Za-z_.-]*[=:]+[^=:]"));
 
 /// Names of types and reasons: `ServiceAccount`, `tokenReview`.

@@ -58,8 +58,10 @@ fn in_lines(lines: &str, keyword_mask: u32) -> Vec<Span> {
     spans
 }
 
-/// Finds the secrets that `pattern` captures after a name such as `password`. If the captured text starts with a colon,
-/// it is not a value, and the search continues inside it for another name.
+/// Finds the secrets that `pattern` captures after a name such as `password`.
+///
+/// In `Token::new(password=abc)`, the pattern first takes `Token:` for a name and the rest for its value. A value that
+/// starts with a colon is therefore searched again, so that `abc` is still found.
 fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut from = 0;
@@ -73,13 +75,14 @@ fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
     spans
 }
 
-/// Lines with keywords that may indicate a secret.
+/// One or more consecutive lines that contain keywords such as `pass`. `words` is the bit mask of those keywords.
 struct Part {
     lines: Span,
     words: u32,
 }
 
-/// The lines that may contain secrets, each extended to the end of a multi-line quoted string.
+/// Returns the lines of `text` that contain a keyword, and so may contain a secret. A line that opens a quoted string
+/// is extended to the line that closes it.
 fn announcing(text: &str) -> Vec<Part> {
     let mut parts: Vec<Part> = Vec::new();
     for (word, bit) in patterns::words(text) {
@@ -116,7 +119,8 @@ fn secret(text: &str, value: &Span) -> Option<Span> {
 
 static PAIR: LazyLock<Regex> = LazyLock::new(|| compiled(r"^[,;&|]+\s*(?:$|\\?[\w.-]+[=:])"));
 
-/// The end of an unquoted value: before the next name/value pair, and before an unmatched closing bracket.
+/// Returns the offset at which an unquoted value ends. It ends before the next name/value pair, as in `abc&user=x`, and
+/// before an unmatched closing bracket, as in `abc)`.
 fn end(value: &str) -> usize {
     let separators = value.match_indices([',', ';', '&', '|']).map(|(at, _)| at);
     let is_end = |at: &usize| PAIR.is_match(&value[*at..]) || harmless::is_reference(&value[..*at]);

@@ -1,22 +1,22 @@
-//! Candidate secrets in a document stored in a Secret, regardless of its format and key names: a user file, a
-//! configuration file, a plain list.
+//! Finds the words that may be secrets in a file that is stored in a Secret, such as a configuration file or a list of
+//! users. A word is judged only by how random it looks, so the file's format and key names do not matter.
 
 use super::compiled;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// Shorter tokens are just as likely to be part of the format.
+/// The minimum length of a random-looking word. A shorter word may just as well be part of the file's syntax.
 const SHORTEST: usize = 8;
 
 /// Common non-secret strings that mix letters and digits.
 static ORDINARY: LazyLock<Regex> = LazyLock::new(|| {
     let forms = [
-        // A host, a path or both, perhaps with a scheme, a port and a query.
+        // A host, a path or both, with an optional scheme and port.
         r"(?:[a-z][a-z0-9+]*:)?/{0,2}[a-z0-9-]*(?:\.[a-z0-9-]+)+(?::[0-9]+)?(?:/[a-z0-9._~-]*)*",
         r"(?:[a-z][a-z0-9+]*:)?//[a-z0-9-]+(?::[0-9]+)?(?:/[a-z0-9._~-]*)*",
         r"[a-z][a-z0-9-]*:[0-9]{1,5}(?:/[a-z0-9._~-]*)*",
         r"(?:/[a-z0-9._~-]+)+/?",
-        // A name with its number: a pod of a StatefulSet, a region, a zone.
+        // A name that ends with a number, such as the pod `redis-0` or the zone `eu-central-1a`.
         r"[a-z][a-z_.-]*[0-9]{1,2}[a-z]?",
         // A version or image tag; a quantity; a timestamp.
         r"(?:[a-z][a-z/-]*:)?v?[0-9]+(?:\.[0-9]+)+(?:[+-][a-z0-9.]+)?",

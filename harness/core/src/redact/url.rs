@@ -29,8 +29,8 @@ pub fn found(line: &str) -> Vec<Span> {
     spans
 }
 
-/// The secret in the text after `scheme://`: from the first colon to the last `@`, or without a colon everything before
-/// the `@`.
+/// Finds the secret in `rest`, the part of a URL after `scheme://`. In `user:password@host`, it is the text between the
+/// first colon and the last `@`. In `token@host`, it is everything before the `@`.
 fn secret(scheme: &str, rest: &str) -> Option<Span> {
     let is_web = ["http", "https", "ws", "wss"].contains(&scheme.to_lowercase().as_str());
     let authority_end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
@@ -46,7 +46,8 @@ fn secret(scheme: &str, rest: &str) -> Option<Span> {
     (!span.is_empty()).then_some(span)
 }
 
-/// Whether an apparent `host:port` is invalid: the port is not a number, or the host is empty.
+/// Whether an apparent `host:port` is invalid, because the port is not a number or the host is empty. This happens if a
+/// password contains a slash: in `https://user:pa/ss@host`, the authority seems to be `user:pa`.
 fn is_broken(authority: &str) -> bool {
     let Some((host, port)) = authority.split_once(':') else { return false };
     let is_port = (1..6).contains(&port.len()) && port.bytes().all(|byte| byte.is_ascii_digit());

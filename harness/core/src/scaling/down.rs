@@ -4,8 +4,9 @@ use super::{PACE_TOLERANCE, Policy, SYNC_PERIOD, is_disabled, pods_at};
 use serde_json::Value;
 use std::time::Duration;
 
-/// The autoscaler's last high recommendation may be one sync period before the load ended, and timing is imprecise on a
-/// busy machine.
+/// The first pod may be removed this long before the stabilization window seems to end. The window begins at the
+/// autoscaler's last high recommendation, which may be one sync period before the load ended. Timing is also imprecise
+/// on a busy machine.
 const TOLERANCE: Duration = Duration::from_secs(30);
 
 /// Metrics may take 45 s to show that the load has ended, and longer on a busy machine.
@@ -14,7 +15,7 @@ const MAX_METRICS_DELAY: Duration = Duration::from_secs(90);
 /// An autoscaler's scale-down rules.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ScaleDown {
-    /// The stabilization window: the highest recommendation within it applies.
+    /// The stabilization window. The autoscaler uses the highest replica count that it computed within this time.
     window: Duration,
     policies: Vec<Policy>,
     /// Whether `selectPolicy` is `Min`: the policy that removes the fewest pods applies.
@@ -78,8 +79,8 @@ impl ScaleDown {
         now
     }
 
-    /// Judges the desired replica counts since the load ended: `replica_history` has each count with the time when it
-    /// was first seen. `None` while the outcome is still open.
+    /// Judges a scale-down so far. `replica_history` lists each desired replica count since the load ended, with the
+    /// time at which it was first seen. Returns `None` if it is too early to tell.
     pub fn judge(&self, replica_history: &[(Duration, u32)], minimum: u32, now: Duration) -> Option<ScaledDown> {
         let (last_change, pods) = *replica_history.last()?;
         let removal = first_removal(replica_history);
@@ -124,22 +125,25 @@ impl ScaleDown {
     }
 }
 
-/// The entry of `replica_history` before the first scale-down, and the time of that scale-down.
+/// Finds the first drop in the replica count. Returns the entry of `replica_history` that precedes the drop, and the
+/// time of the drop.
 pub fn first_removal(replica_history: &[(Duration, u32)]) -> Option<((Duration, u32), Duration)> {
     let mut changes = replica_history.iter().zip(replica_history.iter().skip(1));
     changes.find(|(before, after)| after.1 < before.1).map(|(before, after)| (*before, after.0))
 }
 
 impl Policy {
-    /// The lowest replica count that the policy allows now. `removed` lists the time and the size of each earlier
-    /// removal. A removal still counts at the sync at which its period ends, since that sync may come slightly early.
+    /// Returns the lowest replica count that the policy allows at `now`. `removed` lists the time and the size of each
+    /// earlier removal. A removal that is exactly one period old still counts against the limit, because the
+    /// autoscaler's sync may come slightly before the period ends.
     fn leaves(&self, pods: u64, removed: &[(u64, u64)], now: u64) -> u64 {
         let recent = removed.iter().filter(|(at, _)| now - at <= self.period);
         self.keeps(pods + recent.map(|(_, count)| count).sum::<u64>())
     }
 
-    /// The lowest replica count that the policy allows within one period, starting from `pods`. The autoscaler computes
-    /// in floating point and truncates, so that 80 % of five pods may be all five.
+    /// Returns the lowest replica count that the policy allows within one period, starting from `pods`. Like the
+    /// autoscaler, this computes in floating point and truncates. Removing 80% of five pods therefore leaves 0.999…
+    /// pods, which becomes 0.
     fn keeps(&self, pods: u64) -> u64 {
         match self.is_percent {
             true => (pods as f64 * (1.0 - self.value as f64 / 100.0)) as u64,

@@ -15,7 +15,8 @@ use std::time::Duration;
 /// The autoscaler's sync period, in seconds.
 const SYNC_PERIOD: u64 = 15;
 
-/// Changes are observed with a delay, and timing is imprecise on a busy machine.
+/// The allowed error in the observed time of a scaling step. Changes are seen with a delay, and timing is imprecise on
+/// a busy machine.
 const PACE_TOLERANCE: Duration = Duration::from_secs(10);
 
 /// A scaling policy: the number or percentage of pods that may be added or removed per period.

@@ -1,4 +1,5 @@
-//! Checks an autoscaler's scale-up rate against `spec.behavior.scaleUp`, under a load that needs its maximum.
+//! Checks an autoscaler's scale-up rate against `spec.behavior.scaleUp`. The load is assumed to be so high that the
+//! autoscaler wants its maximum number of replicas.
 
 use super::{PACE_TOLERANCE, Policy, SYNC_PERIOD, pods_at};
 use serde_json::Value;
@@ -7,7 +8,7 @@ use std::time::Duration;
 /// An autoscaler's scale-up rules.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ScaleUp {
-    /// The stabilization window: the lowest recommendation within it applies.
+    /// The stabilization window. The autoscaler uses the lowest replica count that it computed within this time.
     window: Duration,
     policies: Vec<Policy>,
     /// Whether `selectPolicy` is `Min`: the policy that adds the fewest pods applies.
@@ -19,8 +20,8 @@ pub struct ScaleUp {
 pub enum RateDeviation {
     /// The autoscaler scaled to `pods` when at most `allowed` were allowed.
     TooFast { pods: u32, allowed: u32 },
-    /// In the interval of length `after` that ended at `at`, the autoscaler scaled from `before` to `pods` instead of
-    /// `due`.
+    /// The autoscaler should have scaled from `before` to `due` replicas by the time `at`, but had reached only `pods`.
+    /// `after` is how long it had for this step.
     TooSlow { before: u32, pods: u32, due: u32, after: Duration, at: Duration },
 }
 

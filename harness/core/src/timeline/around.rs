@@ -41,8 +41,9 @@ pub struct ObservedOperation {
 }
 
 /// Returns the operations around the wall-clock time `at_us`, considering only those that `select` accepts. The result
-/// has the `each_side` nearest operations on each side, plus the closest successful operation beyond them on each side.
-/// Writes that were acknowledged at one of the times in `lost_us` are marked as lost.
+/// has the last `each_side` operations before that time and the first `each_side` after it. It also has the nearest
+/// successful operation before and after that range, which show where an outage began and ended. Writes that were
+/// acknowledged at one of the times in `lost_us` are marked as lost.
 pub fn around(
     history: &History,
     (at_us, lost_us): (u64, &[u64]),

@@ -5,7 +5,8 @@ use gauntlet_histories::history::{Attempt, History, Observation, Operation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// One day. No scenario lasts this long, so a longer loss means that the history has wrong timestamps.
+/// The longest plausible time between the first and the last lost write: one day. No scenario lasts this long, so a
+/// longer time means that the history has wrong timestamps.
 const LONGEST_US: u64 = 86_400_000_000;
 
 /// A fault can explain a loss whose last write was acknowledged up to this long before or after the fault.
@@ -53,8 +54,9 @@ impl Loss {
         })
     }
 
-    /// Whether the writes were lost during this window, which means that the sequence of lost writes ends in or near
-    /// the window. The start of the sequence is ignored, since a fault may destroy data of any age.
+    /// Whether the writes may have been lost during this window, which is typically the time of a fault. The loss is
+    /// dated between the last lost write and the next write that survived. The time of the first lost write is ignored,
+    /// since a fault may destroy data of any age.
     pub fn is_during(&self, time: TimeWindow) -> bool {
         let end = TimeWindow { from_us: self.to_ms * 1000, to_us: self.next_ms.unwrap_or(self.to_ms) * 1000 };
         end.overlaps(time.widened(IN_FLIGHT_US, IN_FLIGHT_US))
@@ -65,9 +67,9 @@ impl Loss {
     }
 }
 
-/// The acknowledgement times of the writes that are not `lost`. A change of a shared record is included only if its
-/// value appears in the final state. Otherwise the change may have been lost unnoticed, because a later change
-/// overwrote it.
+/// Returns the acknowledgement times of the writes that are not in `lost`. A write to a record that several clients
+/// share is included only if its value appears in the record's final state. Otherwise nothing shows that the write
+/// survived, since a later write may have overwritten it.
 fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
     let mut kept: BTreeSet<&String> = BTreeSet::new();
     for observation in &history.observations {
@@ -82,7 +84,7 @@ fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
     history.attempts.iter().filter(is_counted).filter_map(acknowledged_us).filter(|at| !lost.contains(at)).collect()
 }
 
-/// When a write was acknowledged; `None` for other operations and outcomes.
+/// Returns the wall-clock time at which a write was acknowledged, or `None` if the attempt is not a successful write.
 pub(super) fn acknowledged_us(attempt: &Attempt) -> Option<u64> {
     let is_write = attempt.op.is_write() || matches!(attempt.op, Operation::JobSubmit { .. });
     attempt.completed.filter(|_| is_write && attempt.is_ok()).map(|at| at.wall_us)

@@ -5,7 +5,8 @@ use gauntlet_histories::history::{Attempt, Operation};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The first request with the most frequent kind of error, and its response. `None` if none has an error.
+/// Finds the most frequent kind of error, and describes the first request that failed with it. Returns `None` if no
+/// request has an error.
 pub fn typical_failure<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> Option<String> {
     let mut by_kind: BTreeMap<Vec<&str>, Vec<&Attempt>> = BTreeMap::new();
     for attempt in attempts.into_iter().filter(|attempt| !attempt.is_ok()) {
@@ -29,7 +30,8 @@ fn begins_with_request(error: &str) -> bool {
     ["GET ", "POST ", "PUT ", "PATCH ", "DELETE "].iter().any(|method| error.starts_with(method))
 }
 
-/// The words of an error without ids, addresses and times. A number that may be an HTTP status stays.
+/// Reduces an error to the words that identify its kind. Words with digits, such as ids, addresses and times, are
+/// dropped, except for numbers that may be an HTTP status.
 fn kind(error: &str) -> Vec<&str> {
     let is_status =
         |word: &str| word.trim_end_matches([',', ':']).parse().is_ok_and(|status: u16| (100..600).contains(&status));

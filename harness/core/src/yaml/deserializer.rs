@@ -1,4 +1,4 @@
-//! Reads types from the tree of a document.
+//! A serde `Deserializer` for a parsed YAML [`Node`].
 
 use super::located::WITH_POSITION;
 use super::mismatch::Mismatch;
@@ -10,14 +10,15 @@ use serde_json::Value;
 type Result<T> = std::result::Result<T, Mismatch>;
 type Names = &'static [&'static str];
 
-/// The settings of a variant that is written as its name alone.
+/// The null node that stands in for the content of an enum variant which is written as `name` instead of
+/// `{name: settings}`.
 static NO_SETTINGS: Node = Node { line: 0, column: 0, content: Content::Null };
 
 fn read<'de, S: DeserializeSeed<'de>>(seed: S, node: &Node) -> Result<S::Value> {
     seed.deserialize(node).map_err(|mismatch| mismatch.at(node))
 }
 
-/// A number or a boolean, which may be in quotes.
+/// Reads a number or a boolean. A quoted one, such as `'80'`, is accepted too.
 fn scalar<T: DeserializeOwned>(node: &Node, expected: &str) -> Result<T> {
     let scalar = match &node.content {
         Content::Scalar { value: Value::String(text), .. } => serde_json::from_str(text).ok(),

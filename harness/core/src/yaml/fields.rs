@@ -3,8 +3,8 @@
 use serde::Deserializer;
 use serde::de::{DeserializeOwned, Visitor};
 
-/// The keys that a struct or an enum is parsed from. Serde only reveals them to a deserializer, so this function uses a
-/// dummy one.
+/// Returns the field names of a struct, or the variant names of an enum, as they are written in YAML. Serde reveals
+/// them only to a deserializer, so this function uses a dummy one.
 pub fn field_names<T: DeserializeOwned>() -> &'static [&'static str] {
     struct Fields<'a>(&'a mut &'static [&'static str]);
 

@@ -1,10 +1,13 @@
 //! The wrapper around the YAML library: strict parsing into types, with the position of every error.
 //!
-//! The library parses a file once, into a tree with positions. All types are read from that tree, so the library's
-//! large deserializer is compiled for the tree alone, and the owners of a contract's sections share one parse.
+//! The library parses a file once, into a tree with positions, and all types are deserialized from that tree. This has
+//! two benefits. The library's large generic deserializer is compiled for only one type. And each scenario can read its
+//! own section of a contract without parsing the file again.
 //!
-//! - `node`: the tree; `deserializer`: types from the tree; `mismatch`: why a node does not fit its type
-//! - `located`: a value with its position; `fields`: the keys of a type
+//! - `node`: the tree
+//! - `deserializer`, `mismatch`: deserializes types from the tree, and the error if a node does not fit its type
+//! - `located`: a value with its position
+//! - `fields`: the keys that a type accepts
 //! - `stream`: manifests, as `kubectl` reads them
 //! - `syntax`: the library's errors in plain words
 
@@ -51,7 +54,7 @@ pub struct Document<'a> {
 }
 
 impl<'a> Document<'a> {
-    /// `file` is the name of the text in messages.
+    /// Parses `text`. `file` is the file name to show in error messages.
     ///
     /// # Errors
     /// The first syntax error or duplicate key, with its position.
@@ -60,10 +63,10 @@ impl<'a> Document<'a> {
         Ok(Self { file, root })
     }
 
-    /// The whole document. Unknown keys are refused by the types (`deny_unknown_fields`).
+    /// Deserializes the whole document. Unknown keys are an error only if `T` has `deny_unknown_fields`.
     ///
     /// # Errors
-    /// The first error, with its position and, for an unknown key or value, those that are allowed there.
+    /// The first error, with its position. The error for an unknown key or value lists the allowed ones.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Problem>> {
         self.read_node(&self.root)
     }
@@ -84,7 +87,7 @@ impl<'a> Document<'a> {
         self.entries().filter_map(|(key, _)| Some(Located { value: key.text()?, line: key.line, column: key.column }))
     }
 
-    /// Whether these keys lead to a value.
+    /// Whether the document has a value at this path of nested keys.
     pub fn has(&self, path: &[&str]) -> bool {
         let found = path.iter().try_fold(&self.root, |node, key| {
             node.entries()?.iter().find(|(name, _)| name.text() == Some(key)).map(|(_, value)| value)

@@ -54,7 +54,7 @@ impl Node {
         Self { line: parsed.referenced.line(), column: parsed.referenced.column(), content }
     }
 
-    /// A number that is in no file.
+    /// Creates a node for a number, without a position.
     pub fn from_number(number: u64) -> Self {
         Self { line: 0, column: 0, content: Content::Scalar { value: number.into(), text: number.to_string() } }
     }

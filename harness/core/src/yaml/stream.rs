@@ -22,7 +22,8 @@ pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
 }
 
 fn documents(text: &str) -> Result<Vec<Value>, Error> {
-    // Each repair parses the text again, so larger texts get fewer repairs.
+    // The YAML library rejects some input that `kubectl` accepts. After such an error, the text is repaired and parsed
+    // again. Each repair costs a full parse, so larger texts get fewer repairs.
     let repairs = ((32 << 20) / (text.len() + 1)).clamp(4, 1_000);
     let parsed = |text: &str| serde_saphyr::from_multiple_with_options(text, manifest_options());
     let mut result = parsed(text);
@@ -35,7 +36,8 @@ fn documents(text: &str) -> Result<Vec<Value>, Error> {
     result
 }
 
-/// The library's default limits suit a configuration file. These leave room for the CRDs of several large operators.
+/// Returns the parser options for manifests. The library's default size limits suit a configuration file, so they are
+/// raised to leave room for the CRDs of several large operators.
 fn manifest_options() -> serde_saphyr::Options {
     serde_saphyr::options! {
         legacy_octal_numbers: true,
@@ -58,15 +60,16 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
     let (before, after) = text.split_at(text.char_indices().nth(offset)?.0);
     let error_contains = |part: &str| error.to_string().contains(part);
     match error {
-        // A commit id such as `123e4567` is too large for a number, and so a string.
+        // A commit id such as `123e4567` looks like a float that overflows. `kubectl` reads it as a string, so quote
+        // it.
         Error::NonFiniteFloat { value, .. } if value.contains(|letter: char| letter.is_ascii_digit()) => {
             Some(format!("{before}'{value}'{}", after.strip_prefix(value.as_str())?))
         }
-        // Leading blanks on a continuation line of a quoted string are not part of the string, so adding some is
-        // harmless.
+        // Indent the continuation line of a quoted string. This is harmless, because its leading blanks are not part of
+        // the string.
         _ if error_contains("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
         _ if error_contains("comments must be separated") => Some(format!("{before} {after}")),
-        // As in `[kubectl, apply, -f, -]`.
+        // Quote a lone `-`, as in `[kubectl, apply, -f, -]`.
         _ if error_contains("plain scalar cannot start with '-'") => {
             Some(format!("{before}'-'{}", after.strip_prefix('-')?))
         }

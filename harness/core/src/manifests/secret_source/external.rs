@@ -1,4 +1,5 @@
-//! The Secrets of the External Secrets Operator: <https://external-secrets.io/latest/api/externalsecret/>.
+//! Works out which Secrets the External Secrets Operator would create. See
+//! <https://external-secrets.io/latest/api/externalsecret/>.
 
 use super::{Part, SecretSource, entries, template};
 use crate::manifests::selector::selects;
@@ -46,7 +47,8 @@ fn key(entry: &Value) -> Option<(String, Vec<Part>)> {
     Some((key.to_owned(), vec![value]))
 }
 
-/// The keys of a template replace those that were fetched, unless its `mergePolicy` is `Merge`.
+/// Applies the ExternalSecret's `target.template` to the source. The template's keys replace the keys that are fetched
+/// from the vault, or are added to them if `mergePolicy` is `Merge`.
 fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
     let template_keys = template::keys(&source);
     let has_unknown_keys = !source.template["templateFrom"][0].is_null()
@@ -60,7 +62,8 @@ fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
     source
 }
 
-/// The namespaces of the manifests that a ClusterExternalSecret names or selects.
+/// Returns the namespaces in which a ClusterExternalSecret creates its Secret: those of the system's namespaces that it
+/// lists or selects.
 fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> {
     let is_targeted = |name: &&str| {
         let declared = manifests.by_kind("Namespace").filter(|namespace| namespace.name() == *name);

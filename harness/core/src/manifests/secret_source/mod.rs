@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 pub struct SecretSource<'a> {
     /// The first object that supplies the Secret.
     pub manifest: &'a Manifest,
-    /// Further objects that write to the same Secret, and a plain Secret of its name.
+    /// The other objects that write to the same Secret, including any unencrypted Secret with the same name.
     pub merged: Vec<&'a Manifest>,
     pub namespace: &'a str,
     pub name: &'a str,
@@ -27,13 +27,14 @@ pub struct SecretSource<'a> {
     pub keys: BTreeMap<String, Vec<Part>>,
     /// Whether `keys` has all keys of the Secret.
     pub is_complete: bool,
-    /// The vault key or Secret that holds the values of keys which are not in `keys`. See [`Hidden::place`].
+    /// The [`Hidden::place`] of any key that is not in `keys`, for example the vault key that `dataFrom` extracts.
     place: String,
     /// Whether this source only adds keys to a Secret that something else creates.
     is_addition: bool,
 }
 
-/// A part of a value.
+/// A piece of the value of a Secret's key. A value from a template has several pieces, such as the plain text of a URL
+/// and the hidden password in it.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Part {
     Plain(String),
@@ -43,9 +44,9 @@ pub enum Part {
 /// Identifies a value that the manifests do not show. Equal identifiers stand for the same value.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hidden {
-    /// A key of a vault, or the name of a Secret.
+    /// Where the value is stored: a key in a vault, or the name of a Secret.
     pub place: String,
-    /// A property of that key, or a key of that Secret. It may be empty.
+    /// The entry within `place`: a property of the vault key, or a key of the Secret. It may be empty.
     pub name: String,
 }
 
@@ -111,13 +112,14 @@ impl<'a> SecretSource<'a> {
         source
     }
 
-    /// The controller gives the Secret the name and the namespace of the SealedSecret, whatever its template says.
+    /// Reads a SealedSecret. The resulting Secret has the name and namespace of the SealedSecret, because the
+    /// controller ignores those in the template.
     fn from_sealed(manifest: &'a Manifest) -> Self {
         let spec = &manifest.object["spec"];
         let mut source = Self::new(manifest, &spec["template"]);
         source.keys = entries(&spec["encryptedData"]).map(|(key, _)| (key.clone(), vec![source.hidden(key)])).collect();
         source.keys.extend(template::keys(&source));
-        // The oldest format encrypts the whole Secret.
+        // The legacy field `spec.data` holds the whole Secret in encrypted form, so its keys are unknown.
         source.is_complete = spec["data"].is_null();
         source.is_addition = [&manifest.object, source.template]
             .iter()
@@ -125,8 +127,8 @@ impl<'a> SecretSource<'a> {
         source
     }
 
-    /// Merges another source of the same Secret into this one. The values of a source that only adds keys take
-    /// precedence; otherwise the non-empty values of `other` do.
+    /// Merges another source of the same Secret into this one. If both have a key, the value from `other` wins, unless
+    /// that value is empty or `self.is_addition` is set.
     fn merge(&mut self, other: Self) {
         for (key, parts) in other.keys {
             let is_weaker = self.is_addition || parts == [Part::Plain(String::new())];
@@ -142,7 +144,7 @@ impl<'a> SecretSource<'a> {
         self.merged.push(other.manifest);
     }
 
-    /// The value of a key about which nothing else is known.
+    /// Returns the placeholder for the unknown value of `key`.
     pub fn hidden(&self, key: &str) -> Part {
         Part::hidden(&self.place, key)
     }
@@ -152,7 +154,8 @@ impl<'a> SecretSource<'a> {
         self.is_complete && !self.keys.contains_key(key)
     }
 
-    /// `SOPS`, or the kind of the custom resource.
+    /// Returns the name of the tool that hides the values: `SOPS`, or the kind of the custom resource, such as
+    /// `SealedSecret`.
     pub fn tool(&self) -> &'a str {
         if self.manifest.kind() == "Secret" { "SOPS" } else { self.manifest.kind() }
     }

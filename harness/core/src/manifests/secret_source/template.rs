@@ -1,6 +1,6 @@
-//! Evaluates the template from which an operator builds a Secret's values. Only plain references to other keys are
-//! resolved. That is enough for the password in a templated URL to equal the password that the server gets. A template
-//! that does anything else is treated as one unknown value.
+//! Evaluates the template from which an operator builds a Secret's values. Only plain references to other keys, such as
+//! `{{ .password }}`, are resolved. This ensures that the password in a templated URL equals the password that the
+//! server gets. A template that does anything else is treated as one unknown value.
 
 use super::{Part, SecretSource, entries};
 use crate::manifests::sops;
@@ -35,7 +35,7 @@ fn parts(source: &SecretSource<'_>, mut text: &str) -> Option<Vec<Part>> {
     Some(parts)
 }
 
-/// The key in `.key` or `index . "key"`.
+/// Returns the key that a template action refers to, if the action has the form `.key` or `index . "key"`.
 fn reference(action: &str) -> Option<&str> {
     let mut pipeline = action.split('|').map(str::trim);
     let key = match pipeline.next()?.split_whitespace().collect::<Vec<&str>>()[..] {

@@ -1,4 +1,4 @@
-//! Tests of the keys that sources list.
+//! Tests which keys and values are derived from each kind of Secret source.
 
 use super::*;
 use crate::yaml;
