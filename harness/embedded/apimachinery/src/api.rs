@@ -1,4 +1,5 @@
-//! Requests to the API server. Reads that may be a moment late use the [`Store`](crate::Store) instead.
+//! Requests to the API server. Callers that can tolerate slightly stale data read from the [`Store`](crate::Store)
+//! instead.
 
 use async_trait::async_trait;
 use serde_json::Value;
@@ -7,10 +8,10 @@ use crate::object::{self, Object};
 use crate::resource::GroupResource;
 use crate::status::{Result, Status};
 
-/// How often a change is tried on an object that others keep changing.
+/// The maximum number of times that [`Api::modify`] tries an update which keeps failing with a conflict.
 const ATTEMPTS: usize = 10;
 
-/// The API server. Objects carry their name and, if they have one, their namespace.
+/// The operations of the API server. Methods that take an object read its name and namespace from its `metadata`.
 #[async_trait]
 pub trait Api: Send + Sync {
     async fn get(&self, resource: &GroupResource, namespace: &str, name: &str) -> Result<Object>;
@@ -24,7 +25,7 @@ pub trait Api: Send + Sync {
     /// Deletes an object without a grace period. Fails with a conflict if another object now has the same name.
     async fn delete(&self, resource: &GroupResource, object: &Value) -> Result<()>;
 
-    /// A token of a service account, for the `spec` of a `TokenRequest`.
+    /// Requests a token for a ServiceAccount. `spec` is the `spec` of the `TokenRequest`.
     async fn token(&self, namespace: &str, account: &str, spec: Value) -> Result<String>;
 
     /// Applies `change` to an object and writes the result. Starts from the `known` state, and reads the object again

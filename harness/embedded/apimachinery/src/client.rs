@@ -1,4 +1,4 @@
-//! The API server as an ordinary client sees it: requests, and watches that feed a [`Store`].
+//! A client of the API server. It sends requests, and runs the watches that keep a [`Store`] up to date.
 
 use std::time::Duration;
 
@@ -15,10 +15,11 @@ use crate::object::{self, Object, ObjectKey};
 use crate::resource::SERVICE_ACCOUNTS;
 use crate::{Api, GroupResource, Result, Status, Store};
 
-/// How long a request may take, its webhooks included: they get at most 30 seconds.
+/// The timeout of a request. It leaves room for an admission webhook, which may take up to 30 seconds.
 const TIMEOUT: Duration = Duration::from_secs(35);
 
-/// The pause after a watch has failed. The usual exponential backoff would delay the recovery from an outage at random.
+/// The fixed pause before a failed watch is retried. With the usual exponential backoff, the time to recover from an
+/// API server outage would vary from run to run.
 const WATCH_RETRY: Duration = Duration::from_millis(200);
 
 /// A client of one API server. Cheap to clone.
@@ -45,7 +46,8 @@ impl Client {
         self.send(Method::GET, "/readyz", None).await.is_ok()
     }
 
-    /// Watches a resource and keeps it current in `store`. Never returns. `listed` is sent after the first list.
+    /// Watches a resource and keeps its objects in `store` up to date. Never returns. Signals `listed` once the initial
+    /// list is in the store.
     pub async fn reflect(&self, resource: GroupResource, store: &Store, listed: oneshot::Sender<()>) {
         let kind = GroupVersionKind::gvk(resource.group, "v1", resource.kind);
         let served = ApiResource::from_gvk_with_plural(&kind, resource.resource);

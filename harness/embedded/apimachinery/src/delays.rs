@@ -56,7 +56,7 @@ pub enum DelayKind {
     ImagePull,
     /// DNS returned a stale cached answer of this age.
     DnsCache,
-    /// NetworkPolicies admitted the pod as a peer this long after its start.
+    /// NetworkPolicies began to allow traffic from the pod only this long after the pod started.
     PolicyAdmission,
     /// The pod's node waited this long before it started the pod.
     PodStart,
@@ -68,7 +68,7 @@ impl Delay {
     }
 }
 
-/// By namespace and name of the pod.
+/// The delays of each pod, keyed by the pod's namespace and name.
 type ByPod = BTreeMap<(String, String), Vec<Delay>>;
 
 /// The simulated delays that each pod has *met*, that is, had to wait for. Clones share the same data.

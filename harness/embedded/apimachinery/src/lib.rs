@@ -1,8 +1,8 @@
-//! What the nodes and the network of an embedded cluster know of the Kubernetes API.
+//! Access to the Kubernetes API for the nodes and the network of an embedded cluster.
 //!
 //! - [`resource`]: the resources that they use; [`object`]: objects as JSON values; [`status`]: errors of the API
-//! - [`store`]: the cached objects, which all reads use; [`api`]: requests to the API server
-//! - [`client`]: both over `kube`; [`fake`]: both in memory, for tests
+//! - [`store`]: the cache of objects, which all reads use; [`api`]: the trait for requests to the API server
+//! - [`client`]: implements that trait and fills the cache, with `kube`; [`fake`]: an in-memory API server for tests
 //! - [`selector`]: label selectors; [`quantity`], [`timestamp`]: the scalar formats of the API
 //! - [`pod_resources`]: a pod's total limits; [`pvcs`]: the PVCs of a pod
 //! - [`recorder`]: the Event recorder

@@ -79,7 +79,7 @@ pub fn api_version(object: &Value) -> &str {
     str_at(object, "/apiVersion")
 }
 
-/// `metadata.resourceVersion` as the number that it is for objects in etcd; 0 when absent.
+/// Parses `metadata.resourceVersion`, which is a number for objects that are stored in etcd. Returns 0 if it is absent.
 pub fn resource_version(object: &Value) -> u64 {
     str_at(object, "/metadata/resourceVersion").parse().unwrap_or(0)
 }

@@ -1,7 +1,7 @@
-//! A pod's total limits, as kubelets use them.
+//! Computes a pod's total resource limits, as the kubelet does.
 //!
-//! Ordinary init containers run one after the other before the rest, so the largest counts; restartable ones
-//! (sidecars) run along with everything after them. Rule:
+//! Ordinary init containers run one at a time, before the other containers, so only the largest of them counts. A
+//! sidecar keeps running, so its limit is added to that of every container that starts after it. See
 //! kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/#resource-sharing-within-containers.
 
 use serde_json::Value;
@@ -9,8 +9,8 @@ use serde_json::Value;
 use crate::object::{list_at, str_at};
 use crate::quantity::Quantity;
 
-/// The pod's effective limit of a resource, its overhead included. The pod has a limit even if one of its containers
-/// has none.
+/// Returns the pod's effective limit for a resource, including `spec.overhead`. Containers without a limit are ignored,
+/// so the result is `None` only if neither the pod nor any container has one.
 pub fn limit(pod: &Value, resource: &str) -> Option<Quantity> {
     let limit_of = |holder: &Value| Quantity::from_json(&holder["resources"]["limits"][resource]);
     let mut sidecars = None;

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::object::{self, list_at, str_at};
 
-/// The PVCs that a pod uses by name, those of its generic ephemeral volumes included.
+/// Returns the names of the PVCs that a pod uses, including those of its generic ephemeral volumes.
 pub fn pvc_names(pod: &Value) -> Vec<String> {
     list_at(pod, "/spec/volumes").iter().filter_map(|volume| pvc_name(pod, volume)).collect()
 }

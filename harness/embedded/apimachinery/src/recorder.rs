@@ -15,7 +15,7 @@ use crate::timestamp;
 /// How many distinct Events are cached to detect repeats.
 const CACHE_SIZE: usize = 4096;
 
-/// How many Events wait to be written. Further ones are dropped, as in client-go.
+/// The maximum number of Events that may wait to be written. Further ones are dropped, as in client-go.
 const BACKLOG: usize = 1000;
 
 /// Writes Events on behalf of one component. Cheap to clone.
@@ -27,14 +27,15 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// `host` is the node's name for kubelets, and otherwise empty. Call it inside a runtime.
+    /// Creates a recorder, and spawns the task that writes its Events, so it must be called inside a Tokio runtime.
+    /// `host` is the node's name for a kubelet, and empty for other components.
     pub fn new(api: Arc<dyn Api>, component: &str, host: &str) -> Self {
         let (queue, events) = mpsc::channel(BACKLOG);
         tokio::spawn(write(api, events));
         Self { source: json!({"component": component, "host": host}), queue, is_muted: Arc::default() }
     }
 
-    /// Sets whether Events are dropped: a component that cannot reach the API server loses its Events.
+    /// Sets whether new Events are dropped. This simulates a component that cannot reach the API server.
     pub fn mute(&self, is_muted: bool) {
         self.is_muted.store(is_muted, Ordering::Relaxed);
     }
@@ -47,8 +48,9 @@ impl Recorder {
         self.record("Warning", about, "", reason, message.into());
     }
 
-    /// `field_path` names a container, as in `spec.containers{redis}`. Events are best effort: failures to write one
-    /// (such as in a terminating namespace) are ignored, as in client-go.
+    /// Queues an Event about the object `about`. `kind` is `Normal` or `Warning`. `field_path` is empty or names a
+    /// container, as in `spec.containers{redis}`. As in client-go, a failure to write the Event is ignored, for example
+    /// in a terminating namespace.
     pub fn record(&self, kind: &str, about: &Value, field_path: &str, reason: &str, message: String) {
         if self.is_muted.load(Ordering::Relaxed) {
             return;

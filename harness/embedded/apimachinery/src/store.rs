@@ -51,7 +51,8 @@ impl Store {
         within.map(|(_, object)| object.clone()).collect()
     }
 
-    /// All changes of these resources, beginning with the creation of the objects that exist.
+    /// Watches these resources. The watcher first reports each existing object as newly created, and then every later
+    /// change.
     pub fn watch(&self, resources: &[GroupResource]) -> Watcher {
         let (sender, changes) = mpsc::unbounded_channel();
         let mut inner = self.inner.write();
@@ -65,7 +66,8 @@ impl Store {
         Watcher { changes }
     }
 
-    /// Waits until `holds` returns true. It must depend only on these resources. The caller sets the deadline.
+    /// Waits until `holds` returns true. `holds` is called again only when one of `resources` changes, so it must not
+    /// read any others. There is no timeout.
     pub async fn until(&self, resources: &[GroupResource], holds: impl Fn(&Self) -> bool) {
         let mut watcher = self.watch(resources);
         while !holds(self) {
@@ -116,7 +118,7 @@ impl Inner {
     }
 }
 
-/// Changes in the order in which the store took them.
+/// A stream of changes, in the order in which they were applied to the store.
 pub struct Watcher {
     changes: mpsc::UnboundedReceiver<Change>,
 }
@@ -131,7 +133,7 @@ impl Watcher {
         }
     }
 
-    /// The changes that have happened already.
+    /// Returns all pending changes, without waiting.
     pub fn drain(&mut self) -> Vec<Change> {
         std::iter::from_fn(|| self.changes.try_recv().ok()).collect()
     }
