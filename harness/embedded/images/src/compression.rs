@@ -16,7 +16,8 @@ pub struct Decompressed<'a> {
     pub is_compressed: bool,
 }
 
-/// The content of a stream. Media types are often wrong, so the first bytes decide.
+/// Wraps a stream in the decoder for its compression, if any. The format is detected from the first bytes, because the
+/// media types that images declare are often wrong.
 pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<Decompressed<'a>> {
     let mut magic = Vec::new();
     stream.by_ref().take(10).read_to_end(&mut magic)?;

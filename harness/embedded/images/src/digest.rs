@@ -14,14 +14,14 @@ fn text(hash: Sha256) -> String {
     format!("sha256:{}", hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect::<String>())
 }
 
-/// The digits of a digest, which are safe as a file name.
+/// Validates a digest, and returns its 64 hexadecimal digits, which are safe to use as a file name.
 pub fn digits(digest: &str) -> Result<&str, Failure> {
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     let digits = digest.strip_prefix("sha256:").filter(|digits| digits.len() == 64 && digits.bytes().all(is_digit));
     digits.ok_or_else(|| Failure::Unusable(format!("{digest:.100?} is not a SHA-256 digest")))
 }
 
-/// Compares the digest that some content has with the one that it was announced with.
+/// Returns an error if the digest that was computed, `found`, differs from the `expected` one.
 pub fn check(expected: &str, found: &str) -> io::Result<()> {
     match expected == found {
         true => Ok(()),

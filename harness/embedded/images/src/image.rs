@@ -48,17 +48,18 @@ pub enum Failure {
     /// The registry says that the image does not exist, or the name is invalid. No cluster could run it.
     #[error("{0}")]
     Missing(String),
-    /// The image may exist, but is not available here: no registry is reachable or may be asked, or one denies access.
+    /// The image may exist, but this machine cannot get it. For example, the registry is unreachable or denies access,
+    /// or the pull policy forbids the pull.
     #[error("{0}")]
     Unavailable(String),
-    /// The image is damaged or unsafe or cannot be stored, or its registry is unresponsive or busy. No stub or packaged
-    /// program runs in its place.
+    /// The image is damaged, is unsafe or cannot be stored, or its registry is unresponsive or busy. Unlike for
+    /// `Unavailable`, Gauntlet does not fall back to a stub or a packaged program.
     #[error("{0}")]
     Unusable(String),
 }
 
 impl Failure {
-    /// For `map_err`: an error while `doing` something makes the image unusable.
+    /// Returns a function for `map_err` that turns an error into [`Self::Unusable`], with `doing` as its context.
     pub(crate) fn unusable<E: fmt::Display>(doing: impl fmt::Display) -> impl FnOnce(E) -> Self {
         move |error| Self::Unusable(format!("{doing}: {error}"))
     }

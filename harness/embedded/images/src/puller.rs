@@ -16,22 +16,23 @@ use crate::{Failure, Image, Origin, Policy, Settings};
 /// How many layers are downloaded and unpacked at once.
 const PARALLEL_LAYERS: usize = 6;
 
-/// Pulls images. The layers of the images that it has returned stay in the cache until it is dropped.
+/// Pulls images. The layers of every image that a puller has returned cannot be evicted from the cache until the puller
+/// is dropped.
 pub struct Puller {
     settings: Settings,
     cache: Cache,
     archives: Vec<Archive>,
     leases: Mutex<Vec<Lease>>,
     download_permits: Semaphore,
-    /// Bytes of layers that were not in the cache: read so far, and in all.
+    /// The progress of fetching layers that were not in the cache: `read` of `wanted` bytes have been read.
     read: AtomicU64,
     wanted: AtomicU64,
     notify: Notify,
 }
 
 impl Puller {
-    /// Creates a puller. `names` lists the images that are known to be needed. They are used to identify images in
-    /// archives that are named only by a tag.
+    /// Creates a puller. `names` lists the images that are known to be needed. If an archive names an image only by its
+    /// tag, such as `1.2`, the image's full name is taken from this list.
     ///
     /// # Errors
     /// An archive cannot be read.
@@ -60,7 +61,8 @@ impl Puller {
         Self { notify, ..self }
     }
 
-    /// The bytes of layers that have been read, and the total of the layers that are known so far.
+    /// Returns the number of layer bytes read so far, and the number to read in total. The total grows as more layers
+    /// turn out to be missing from the cache.
     pub fn progress(&self) -> (u64, u64) {
         (self.read.load(Ordering::Relaxed), self.wanted.load(Ordering::Relaxed))
     }
@@ -75,7 +77,8 @@ impl Puller {
         name.parse().is_ok_and(|reference| self.archives.iter().any(|archive| archive.has(&reference)))
     }
 
-    /// Gets an image. `secrets` are the contents of the pull secrets of its pods.
+    /// Gets an image into the cache. `secrets` are the contents of the image pull Secrets of the pods that use the
+    /// image.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -98,7 +101,8 @@ impl Puller {
         self.download(&reference, secrets).await
     }
 
-    /// Keeps layers in the cache. Returns whether all are there.
+    /// Protects these layers from eviction until the puller is dropped. Returns `false`, and protects none, if one of
+    /// them is not in the cache.
     ///
     /// # Errors
     /// The cache cannot be used.
@@ -106,7 +110,7 @@ impl Puller {
         Ok(self.cache.lease(layers).await?.map(|leases| self.leases.lock().extend(leases)).is_some())
     }
 
-    /// Brings the cache back to its limit.
+    /// Evicts unused layers until the cache is within its size limit.
     ///
     /// # Errors
     /// A layer cannot be removed.
@@ -163,7 +167,8 @@ impl Puller {
 
     async fn store(&self, source: &dyn Source, offer: AvailableImage) -> Result<Image, Failure> {
         let layers = offer.image.layers.iter().zip(&offer.blobs);
-        // Every worker has ended, and removed what it could not complete, before a failure is returned.
+        // Wait for all layers even if one fails, so that every worker has removed its incomplete files before the error
+        // is returned.
         let stored = futures::future::join_all(layers.map(|(layer, blob)| self.store_layer(source, layer, blob))).await;
         stored.into_iter().collect::<Result<(), Failure>>().map(|()| offer.image)
     }

@@ -24,7 +24,7 @@ pub struct Request {
 /// The name of the requested image, and the result of the pull.
 pub type Answer = (String, Result<Image, Failure>);
 
-/// Answers the requests of a cluster, side by side, until the cluster ends.
+/// Serves a cluster's pull requests concurrently, until the cluster closes the connection.
 pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
     let (requests, mut answers) = cluster.split();
     let mut requests = BufReader::new(requests).lines();
@@ -48,8 +48,8 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
     }
 }
 
-/// The cluster's side: passes requests on, and calls `answered` for each. If the service has ended,
-/// every image is unavailable.
+/// The cluster's side of the protocol. Sends each of the `requests` to the service, and calls `answered` with each
+/// answer. Once the service has ended, all pending and later requests fail with [`Failure::Unusable`].
 pub async fn forward_requests(
     mut service: UnixStream,
     requests: &mut mpsc::UnboundedReceiver<Request>,
@@ -62,7 +62,7 @@ pub async fn forward_requests(
         tokio::select! {
             Some(request) = requests.recv() => {
                 pending.push(request.name.clone());
-                // A closed connection also ends the answers.
+                // Ignore the error: if the connection is closed, the other branch notices that when it reads.
                 let _ = send(&mut to_service, &request).await;
             }
             line = answers.next_line() => {

@@ -1,4 +1,4 @@
-//! Where images may come from, as the user has set it.
+//! The user's settings for where images may come from.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -46,13 +46,13 @@ impl Settings {
     }
 }
 
-/// When a registry is asked.
+/// The pull policy, which decides when an image is pulled from a registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[strum(serialize_all = "lowercase")]
 pub enum Policy {
-    /// For an image that is not on this machine.
+    /// Pull an image only if it is not on this machine yet.
     Missing,
-    /// For every image that is in no archive.
+    /// Pull every image, except those that an archive has.
     Always,
     Never,
 }
@@ -66,12 +66,12 @@ impl FromStr for Policy {
     }
 }
 
-/// A server with the images of a registry, written `REGISTRY=HOST[:PORT][/PATH]`.
+/// A mirror of a registry. On the command line it is written as `REGISTRY=HOST[:PORT][/PATH]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mirror {
     pub registry: String,
     pub host: String,
-    /// What precedes the names of repositories there; empty, or with a final `/`.
+    /// The path that precedes repository names on the mirror. It is empty or ends with `/`.
     pub prefix: String,
 }
 

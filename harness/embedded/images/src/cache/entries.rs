@@ -1,7 +1,8 @@
-//! The entries of a tar stream. The library decodes each header, but its reader rejects layers that Docker loads: it
-//! ends an extended record at a line break, requires the final padding, and trusts the size in a link's header.
+//! Reads the entries of a tar stream. The `tar` crate is used only to decode each header, because its reader rejects
+//! some layers that Docker loads. That reader ends a pax record at a line break, requires the final padding, and trusts
+//! the size in a link's header.
 //!
-//! Rule: POSIX, "pax Interchange Format".
+//! The format is defined in POSIX, "pax Interchange Format".
 
 use std::ffi::OsStr;
 use std::io::{self, Read};
@@ -10,7 +11,7 @@ use std::path::PathBuf;
 
 use tar::{EntryType, Header};
 
-/// In bytes. Headers have this size, and contents are padded to it.
+/// The size of a tar block, in bytes. Each header is one block, and contents are padded to whole blocks.
 pub const BLOCK: u64 = 512;
 
 /// The most bytes of long names and extended records that one entry may have.
@@ -26,8 +27,9 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Reads up to the content of the next entry. `None` at the end, which needs no marker: the digest of the layer
-    /// shows whether it is complete.
+    /// Reads the headers of the next entry, and leaves the stream at the start of the entry's content. Returns `None`
+    /// at the end of the stream. An end-of-archive marker is not required, because the layer's digest shows whether the
+    /// stream is complete.
     pub fn read(stream: &mut impl Read) -> io::Result<Option<Self>> {
         let mut records = Vec::new();
         let mut extended = 0_u64;
@@ -76,7 +78,8 @@ impl Entry {
         }
     }
 
-    /// The bytes of content in the stream. Only files have any, whatever the header says.
+    /// Returns the number of content bytes that follow the header. This is 0 for anything but a regular file, even if
+    /// the header states a size.
     pub fn size(&self) -> io::Result<u64> {
         match self.number("size")? {
             _ if self.kind() != EntryType::Regular => Ok(0),
@@ -100,7 +103,7 @@ impl Entry {
     }
 }
 
-/// Skips what follows a content of this size, as far as the stream has it.
+/// Skips the padding after `size` bytes of content. It is not an error if the stream ends early.
 pub fn skip_padding(stream: &mut impl Read, size: u64) -> io::Result<()> {
     io::copy(&mut stream.take((BLOCK - size % BLOCK) % BLOCK), &mut io::sink()).map(drop)
 }
@@ -126,7 +129,7 @@ fn read_header(stream: &mut impl Read) -> io::Result<Option<Header>> {
     }
 }
 
-/// Each record is `LENGTH KEY=VALUE` and a line break. The length counts all of that.
+/// Parses pax records. Each has the form `LENGTH KEY=VALUE\n`, where `LENGTH` is the length of the whole record.
 fn parse(mut data: &[u8]) -> Option<Vec<Record>> {
     let mut records = Vec::new();
     while !data.is_empty() {

@@ -1,15 +1,18 @@
-//! Unpacked layers, by the digest of their content, for all clusters and runs of one user.
+//! The cache of unpacked layers, which all clusters and runs of one user share. Below, `DIGITS` stands for the
+//! hexadecimal digits of a SHA-256 digest.
 //!
-//! ```text
-//! layers/DIGITS/      the files; they belong to the ids of the clusters, and other users cannot enter
-//! index/DIGITS        locked shared while the layer is used, and exclusively to remove it;
-//!                     its time is that of the last use
-//! index/DIGITS.size   locked while the layer is written; has its size in bytes once it is complete
-//! names/DIGITS        an image that was pulled, by the digest of its name
-//! ```
+//! - `layers/DIGITS/` has the files of the layer with this digest. They are owned by the user ids that the clusters run
+//!   as, and other users cannot enter the directory.
+//! - `index/DIGITS` is the layer's lock file. Users of the layer hold a shared lock, and removing the layer takes an
+//!   exclusive one. The file's modification time is the time of the last use.
+//! - `index/DIGITS.size` is locked while the layer is being written. Once the layer is complete, this file contains the
+//!   layer's size in bytes.
+//! - `names/DIGITS` describes an image that was pulled. Here the digest is that of the image's name.
+//!
+//! The submodules are:
 //!
 //! - [`worker`]: the process that writes and removes layers
-//! - `entries`: reads a tar stream; `sparse`: its files with holes; `unpack`: writes them
+//! - `entries`: reads a tar stream; `sparse`: reads its sparse files; `unpack`: writes its files to disk
 
 mod entries;
 mod sparse;
@@ -34,7 +37,8 @@ const RESERVE: u64 = 256 << 20;
 
 pub struct Cache {
     directory: PathBuf,
-    /// Starts [`worker::main`] in the directory of the layers, as the root user of the clusters.
+    /// Builds the command that starts [`worker::main`] in the `layers` directory, as the user that is root inside the
+    /// clusters.
     worker: Box<dyn Fn() -> Command + Send + Sync>,
 }
 
@@ -43,7 +47,8 @@ pub struct Lease {
     _lock: File,
 }
 
-/// A leased layer, which no other process writes until this is dropped.
+/// A lease on a layer together with its write lock. No other process can write the layer until this is dropped or
+/// released.
 pub(crate) struct Slot {
     layer: String,
     lease: Lease,
@@ -55,13 +60,14 @@ pub fn layers_in(directory: &Path) -> PathBuf {
     directory.join("layers")
 }
 
-/// The files of a layer, by its digest.
+/// Returns the directory that has the files of the layer with the digest `layer`.
 pub fn layer_in(directory: &Path, layer: &str) -> PathBuf {
     layers_in(directory).join(layer.trim_start_matches("sha256:"))
 }
 
 impl Cache {
-    /// The cache in `directory`, whose [layers](layers_in) the worker must be able to write.
+    /// Opens the cache in `directory`. The process that `worker` starts must be able to write to the [`layers`
+    /// directory](layers_in).
     pub fn open(directory: PathBuf, worker: Box<dyn Fn() -> Command + Send + Sync>) -> io::Result<Self> {
         for name in ["index", "names"] {
             fs::DirBuilder::new().recursive(true).mode(0o700).create(directory.join(name))?;
@@ -80,7 +86,8 @@ impl Cache {
         disk.map_or(limit, |disk| (disk.blocks_available() * disk.fragment_size()).saturating_sub(RESERVE).min(limit))
     }
 
-    /// Leases a layer, and waits for another process that is writing it.
+    /// Takes a lease and the write lock for a layer, which need not be in the cache yet. Waits if another process is
+    /// writing the layer.
     pub(crate) async fn slot(&self, layer: &str) -> Result<Slot, Failure> {
         let path = self.directory.join("index").join(digest::digits(layer)?);
         let layer = layer.to_owned();
@@ -89,7 +96,8 @@ impl Cache {
             let open = |path: &Path| File::options().read(true).append(true).create(true).open(path);
             let lock = open(&path)?;
             lock.lock_shared()?;
-            // A lock file without links was removed while this process waited for it. The loop then creates a new one.
+            // If the lock file has no hard links left, another process deleted it while this one waited for the lock.
+            // The next iteration then creates a new one.
             if lock.metadata()?.nlink() > 0 {
                 lock.set_modified(SystemTime::now())?;
                 let size = open(&path.with_extension("size"))?;
@@ -113,7 +121,8 @@ impl Cache {
         Ok(Some(leases))
     }
 
-    /// Has the worker unpack a blob into a slot. `advance` gets the numbers of bytes as they are read.
+    /// Starts a worker that unpacks a blob into the slot's layer, and waits for it. `advance` is called with the size
+    /// of each chunk that is read from the blob.
     pub(crate) async fn fill(
         &self,
         slot: &Slot,
@@ -126,7 +135,8 @@ impl Cache {
             Job::Unpack { layer: slot.layer.clone(), blob: blob.digest().map(str::to_owned), limit: self.room(limit) };
         let doing = format!("layer {}", blob.location);
         let mut command = tokio::process::Command::from(self.command(&job));
-        // The worker holds the lock too, and goes on to remove its files if this process is interrupted or killed.
+        // The worker's stdout is the locked `.size` file, so the worker holds the lock too. If this process is killed,
+        // the layer therefore stays locked until the worker has removed the incomplete files.
         let spawned = slot.size.try_clone().and_then(|size| command.stdin(Stdio::piped()).stdout(size).spawn());
         drop(command);
         let mut worker = spawned.map_err(Failure::unusable(&doing))?;
@@ -215,7 +225,8 @@ impl Slot {
 
     /// Gives up the write lock, and keeps the lease.
     pub fn release(self) -> Lease {
-        // A process that another thread is starting may still have a copy of the descriptor.
+        // Unlock explicitly. Closing the file is not enough, because a child process that another thread has just
+        // forked may still have a copy of the descriptor.
         let _ = self.size.unlock();
         self.lease
     }

@@ -1,6 +1,7 @@
-//! Sparse files in a tar stream: finds the offsets in the file at which the parts of an entry's content belong.
+//! Reads the layout of sparse files in a tar stream. The stream has only the parts of such a file that contain data,
+//! and a list of the offsets at which those parts belong.
 //!
-//! Rule: the manual of GNU tar, "Storing Sparse Files".
+//! The formats are defined in the manual of GNU tar, "Storing Sparse Files".
 
 use std::io::{self, BufRead};
 
@@ -11,12 +12,13 @@ use super::entries::{Entry, decimal, skip_padding};
 pub struct Layout {
     /// The size of the file including its holes, in bytes.
     pub size: u64,
-    /// The offset and the length of each part that follows in the stream. All lie within the size.
+    /// The offset in the file and the length of each part, in the order of the stream. No part extends beyond `size`.
     pub parts: Vec<(u64, u64)>,
 }
 
 impl Layout {
-    /// Reads the list of parts, if one precedes the content.
+    /// Determines the layout of an entry. In some formats the list of parts precedes the content, and is then consumed
+    /// from `stream`. A file that is not sparse has a single part.
     pub fn read(entry: &Entry, stream: &mut impl BufRead) -> io::Result<Self> {
         let old = entry.header.as_gnu().filter(|_| entry.header.entry_type().is_gnu_sparse());
         let (size, numbers) = match (old, entry.number("GNU.sparse.realsize")?, entry.number("GNU.sparse.size")?) {
@@ -30,7 +32,7 @@ impl Layout {
         end.filter(|end| *end <= size).map(|_| Self { size, parts }).ok_or_else(invalid)
     }
 
-    /// The bytes of all parts.
+    /// The total length of the parts, which is the number of content bytes in the stream.
     pub fn stored(&self) -> u64 {
         self.parts.iter().map(|(_, length)| length).sum()
     }

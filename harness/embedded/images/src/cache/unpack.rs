@@ -1,6 +1,7 @@
-//! Writes the entries of a layer below `/`, with whiteouts in the form that overlayfs reads in a user namespace.
+//! Writes the entries of a layer below `/`, which the worker has changed to the layer's directory with `chroot`.
+//! Whiteouts are converted to the form that overlayfs reads in a user namespace.
 //!
-//! Rules: github.com/opencontainers/image-spec, "Image Layer Filesystem Changeset";
+//! See github.com/opencontainers/image-spec, "Image Layer Filesystem Changeset", and
 //! docs.kernel.org/filesystems/overlayfs.
 
 use std::fs::{self, File, Permissions};
@@ -23,7 +24,7 @@ const BLOCK: u64 = 4096;
 /// follows that prefix in an opaque whiteout, which hides a whole directory.
 const WHITEOUT: (&str, &str) = (".wh.", ".wh..opq");
 
-/// Returns the size of the files in bytes, which is at most `limit`.
+/// Unpacks a layer's tar stream, and returns the total size of its files in bytes. Fails if that size exceeds `limit`.
 pub fn unpack(layer: impl Read, limit: u64) -> io::Result<u64> {
     let mut stream = BufReader::with_capacity(BUFFER, layer);
     let mut size = 0;
@@ -91,15 +92,16 @@ fn write(entry: &Entry, path: &Path, write_file: impl FnOnce(&Path) -> io::Resul
         EntryType::Char if is_whiteout(entry) => {
             return Ok(mknodat(CWD, path, FileType::CharacterDevice, Mode::empty(), 0)?);
         }
-        // No device is ever created. A socket takes its place: it cannot be opened, hides what lower layers have, and
-        // can be hard-linked.
+        // Never create a real device. Create a socket in its place: a socket cannot be opened, but it still hides the
+        // same path in lower layers, and hard links to it still work.
         EntryType::Char | EntryType::Block => mknodat(CWD, path, FileType::Socket, Mode::empty(), 0)?,
         other => return Err(io::Error::other(format!("its type {other:?} is not that of a file"))),
     }
     set_attributes(entry, path)
 }
 
-/// Whether a device has the number 0:0, as in a layer that was packed straight from a directory of overlayfs.
+/// Whether a character device has the number 0:0, which is how overlayfs itself marks a whiteout. Such entries occur in
+/// layers that were packed directly from an overlayfs directory.
 fn is_whiteout(entry: &Entry) -> bool {
     matches!((entry.header.device_major(), entry.header.device_minor()), (Ok(Some(0)), Ok(Some(0))))
 }
@@ -110,7 +112,7 @@ fn hide(directory: &Path, name: &str) -> io::Result<()> {
     match name {
         _ if name == WHITEOUT.1 => Ok(opaque(directory)?),
         "" | "." | ".." => Err(io::Error::other("the whiteout names no file of its directory")),
-        // A whiteout hides only what lower layers have.
+        // A whiteout hides only the files of lower layers, so keep what this layer has already put at the path.
         _ if path.symlink_metadata().is_ok_and(|found| found.is_dir()) => Ok(opaque(&path)?),
         _ if path.symlink_metadata().is_ok() => Ok(()),
         _ => Ok(mknodat(CWD, &path, FileType::CharacterDevice, Mode::empty(), 0)?),
@@ -180,8 +182,8 @@ fn set_extended_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether an extended attribute is unpacked: only file capabilities and `user.*` attributes are. The attributes of
-/// overlayfs would let a layer point into other layers.
+/// Whether an extended attribute is unpacked. Only file capabilities and `user.*` attributes are. `user.overlay.*` is
+/// excluded, because a layer could use it to point into other layers.
 fn is_kept(attribute: &str) -> bool {
     attribute == "security.capability" || (attribute.starts_with("user.") && !attribute.starts_with("user.overlay."))
 }

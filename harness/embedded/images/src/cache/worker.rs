@@ -1,5 +1,6 @@
-//! The process that writes and removes layers. It runs as the root user of the clusters, which has no privileges on the
-//! machine, and makes a layer its root directory before it reads a byte of it: no path or link can lead out.
+//! The process that writes and removes layers. It runs as the user that is root inside the clusters, which has no
+//! privileges on the host. Before it reads a layer, it calls `chroot` on the layer's directory, so that no path or link
+//! in the layer can lead outside.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
@@ -14,12 +15,14 @@ use super::unpack::unpack;
 use crate::compression::decompressed;
 use crate::digest;
 
-/// The worker's memory limit, in bytes. A layer may declare a compression window, or a list of holes, of any size.
+/// The worker's memory limit, in bytes. Without it, a layer could exhaust the host's memory by declaring a huge
+/// compression window or a huge list of sparse parts.
 const MEMORY: u64 = 512 << 20;
 
 pub(super) enum Job {
-    /// Unpacks standard input, and prints the size of the files. `blob` is the digest of the input, `layer` that of the
-    /// tar stream in it, and `limit` the most bytes that it may take.
+    /// Unpacks standard input, and prints the total size of the files. `blob` is the expected digest of the input,
+    /// which may be compressed. `layer` is the expected digest of the uncompressed tar stream. `limit` is the maximum
+    /// size of the layer in bytes.
     Unpack {
         layer: String,
         blob: Option<String>,

@@ -1,6 +1,7 @@
-//! Images in files: what `docker save` writes, also compressed, and OCI layouts as directories or as tar files.
+//! Reads images from archives. An archive is the output of `docker save`, which may be compressed, or an OCI layout as
+//! a directory or a tar file.
 //!
-//! Rule: github.com/opencontainers/image-spec, "Image Layout".
+//! The layout is defined in github.com/opencontainers/image-spec, "Image Layout".
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -18,7 +19,8 @@ use super::{AvailableImage, Blob, Content, Source, offer, read, resolve};
 use crate::compression::{Decompressed, decompressed};
 use crate::{Failure, Origin, digest};
 
-/// The annotations of an index that name an image: containerd's, and the specification's, which may be a tag alone.
+/// The annotations in `index.json` that name an image. The first is containerd's. The second is from the OCI
+/// specification, and may hold only a tag.
 const NAME_ANNOTATIONS: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
 
 const BUFFER: usize = 256 << 10;
@@ -57,8 +59,8 @@ struct Saved {
 }
 
 impl Archive {
-    /// Reads which images are at `path`. A compressed file is first expanded in the directory `scratch`, to `limit`
-    /// bytes.
+    /// Opens the archive at `path`, and reads its list of images. A compressed archive is first decompressed into the
+    /// directory `scratch`, which fails if the result reaches `limit` bytes.
     pub async fn at(path: &Path, scratch: &Path, limit: u64) -> Result<Self, Failure> {
         let owned_path = path.to_owned();
         let scratch = scratch.to_owned();
@@ -72,7 +74,7 @@ impl Archive {
         Self::from_files(Origin::Archive(path.to_owned()), files).await.map_err(Failure::unusable(&doing))
     }
 
-    /// Reads the file that an engine has written.
+    /// Opens the archive that `docker save` or `podman save` has written to `file`.
     pub async fn saved(origin: Origin, file: File) -> Result<Self, Failure> {
         Self::from_files(origin, Files::from_tar(file).map_err(Failure::unusable("cannot read the saved image"))?).await
     }
@@ -137,7 +139,7 @@ impl Archive {
         self.images.iter().find(is_wanted_image)
     }
 
-    /// The first image, of which an archive always has one.
+    /// Returns the archive's first image. An archive is never empty.
     pub async fn first(&self) -> Result<AvailableImage, Failure> {
         self.offer(&self.images[0]).await
     }
@@ -161,7 +163,8 @@ impl Archive {
     }
 }
 
-/// Podman gives images that it has built the registry `localhost`, which manifests leave out.
+/// Whether `name`, from an archive, refers to the `wanted` image. A leading `localhost/` is optional, because Podman
+/// adds it to the images that it builds, whereas Kubernetes manifests omit it.
 fn is_name_of(name: &str, wanted: &Reference) -> bool {
     let spellings = [name, name.strip_prefix("localhost/").unwrap_or(name)];
     spellings
@@ -196,7 +199,7 @@ impl Files {
             })?;
             let path = plain(&entry.path()?);
             match entry.link_name()? {
-                // Docker writes a layer once, and links to it.
+                // If several images share a layer, `docker save` writes it once, and adds symbolic links to it.
                 Some(target) if entry.header().entry_type().is_symlink() => {
                     links.push((plain(&path.with_file_name(&*target)), path));
                 }
@@ -233,7 +236,7 @@ impl Files {
     }
 }
 
-/// A path below the top of an archive, without `.` and `..`.
+/// Normalizes a path so that it is relative to the archive's root and has no `.` or `..`.
 fn plain(path: &Path) -> PathBuf {
     path.components().fold(PathBuf::new(), |mut plain, part| {
         match part {
@@ -271,7 +274,7 @@ mod tests {
             ("localhost/shop/web:1", "shop/web:1", true),
             ("shop/web:1", "shop/web:2", false),
             ("registry.example/shop/web:1", "shop/web:1", false),
-            // A tag alone.
+            // A name without `:` or `/` is only a tag, and matches no image.
             ("redis", "redis", false),
         ] {
             assert_eq!(is_name_of(listed, &wanted.parse().unwrap()), expected, "{listed} {wanted}");

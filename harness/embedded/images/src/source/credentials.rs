@@ -6,23 +6,24 @@ use docker_credential::{CredentialRetrievalError, DockerCredential};
 use oci_client::secrets::RegistryAuth;
 use serde_json::{Value, json};
 
-/// The name under which `docker login` stores the credentials of Docker's default registry.
+/// Docker Hub's host as it appears in image names, and the key under which `docker login` stores its credentials.
 const DEFAULT_SERVER: (&str, &str) = ("docker.io", "https://index.docker.io/v1/");
 
 /// The user name with which registries accept an identity token as the password.
 const TOKEN_USER: &str = "00000000-0000-0000-0000-000000000000";
 
-/// A credential helper may wait for its user to unlock it.
+/// The timeout for a credential helper. It is long because the helper may wait for the user to unlock a keyring.
 const HELPER_ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 /// The credentials to try for a registry, in order.
 pub struct RegistryCredentials {
     pub all: Vec<RegistryAuth>,
-    /// Why the user's own credentials could not be read.
+    /// The error, if the user's Docker or Podman credentials could not be read.
     pub problem: Option<String>,
 }
 
-/// `secrets` are the contents of Secrets of the types `dockerconfigjson` and `dockercfg`.
+/// Collects the credentials to try for `host`: first those in `secrets`, then the user's own from Docker or Podman, and
+/// last anonymous access. `secrets` are the contents of Secrets of the types `dockerconfigjson` and `dockercfg`.
 pub async fn find(host: &str, secrets: &[String]) -> RegistryCredentials {
     let mut all: Vec<RegistryAuth> = secrets.iter().flat_map(|secret| secret_credentials(host, secret)).collect();
     let server = if host == DEFAULT_SERVER.0 { DEFAULT_SERVER.1 } else { host }.to_owned();
@@ -62,7 +63,8 @@ fn secret_credentials(host: &str, secret: &str) -> Vec<RegistryAuth> {
     entries.filter(|(key, _)| is_for(key, host)).filter_map(read).collect()
 }
 
-/// Rule: kubernetes.io/docs/concepts/containers/images, "Interpretation of config.json".
+/// Whether a key of a pull secret's `auths`, such as `*.example.com`, applies to `host`. See
+/// kubernetes.io/docs/concepts/containers/images, "Interpretation of config.json".
 fn is_for(key: &str, host: &str) -> bool {
     let key = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
     let key = if ["index.docker.io", "registry-1.docker.io"].contains(&key) { DEFAULT_SERVER.0 } else { key };

@@ -1,4 +1,4 @@
-//! Images of the local Docker or Podman, through their command lines.
+//! Gets images from a local container engine, Docker or Podman, by running its command-line tool.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -24,7 +24,7 @@ pub struct Local {
     pub image: Image,
 }
 
-/// The output of `image inspect`, which both programs share.
+/// The output of `image inspect`, which has the same format in Docker and Podman.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Inspected {

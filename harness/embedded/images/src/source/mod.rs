@@ -2,9 +2,10 @@
 //!
 //! - [`archive`]: files of `docker save`, and OCI layouts
 //! - [`engine`]: the local Docker or Podman
-//! - [`registry`]: registries and their mirrors; `credentials`: how to log in to them; `session`: their use
+//! - [`registry`]: registries and their mirrors
+//! - `credentials`: finds the credentials for a registry; `session`: sends authenticated requests to it
 //!
-//! Rules: github.com/opencontainers/image-spec, "Image Index", "Image Manifest" and "Image Configuration".
+//! See github.com/opencontainers/image-spec, "Image Index", "Image Manifest" and "Image Configuration".
 
 pub mod archive;
 mod credentials;
@@ -25,7 +26,7 @@ use crate::{Failure, Image, Origin, digest};
 /// The largest manifest or configuration, in bytes. containerd has the same limit for manifests.
 const LARGEST_DOCUMENT: u64 = 4 << 20;
 
-/// Docker builds no image with more layers.
+/// The maximum number of layers in an image. Docker has the same limit.
 const MOST_LAYERS: usize = 127;
 
 /// The limit for following nested indexes. An archive's index points to an image's index, which points to a manifest.
@@ -41,7 +42,7 @@ pub trait Source: Send + Sync {
     async fn open(&self, location: &str) -> Result<Content, Failure>;
 }
 
-/// A layer or a configuration, as its source has it.
+/// Identifies a layer or an image configuration within a source.
 #[derive(Clone, Debug)]
 pub struct Blob {
     /// The blob's digest; in an archive without manifests, its path.
@@ -85,7 +86,7 @@ async fn resolve(source: &dyn Source, origin: Origin, mut document: Vec<u8>) -> 
     Err(Failure::Unusable(format!("it has more than {MOST_INDEXES} indexes inside of each other")))
 }
 
-/// Reads a small blob, and checks its digest if its location is one.
+/// Reads a small blob into memory. If `location` is a digest, the content is verified against it.
 async fn read(source: &dyn Source, location: &str) -> Result<Vec<u8>, Failure> {
     let doing = || format!("cannot read {location}");
     let mut bytes = Vec::new();

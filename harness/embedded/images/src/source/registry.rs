@@ -26,7 +26,7 @@ const MEDIA_TYPES: [&str; 4] = [
     manifest::IMAGE_MANIFEST_MEDIA_TYPE,
 ];
 
-/// Where Docker and Podman have a directory with the authorities of each registry.
+/// The directories in which Docker and Podman keep CA certificates, in one subdirectory for each registry.
 const AUTHORITIES: [&str; 2] = ["/etc/docker/certs.d", "/etc/containers/certs.d"];
 
 /// A repository, and a client that may read it.
@@ -35,13 +35,14 @@ pub struct Repository {
     reference: Reference,
 }
 
-/// An answer without the manifest that was asked for.
+/// A registry's response to a manifest request that did not succeed.
 struct ErrorResponse {
     status: u16,
     errors: Vec<OciError>,
 }
 
-/// Where an image is asked for, in order: the mirrors of its registry, and last the registry.
+/// Returns the references under which to look for an image, in order: one for each mirror of its registry, and last the
+/// original reference.
 pub fn places(wanted: &Reference, settings: &Settings) -> Vec<Reference> {
     let mirrors = settings.mirrors.iter().filter(|mirror| mirror.registry == wanted.registry());
     let at = |host: &str, repository: String| match wanted.digest() {
@@ -85,8 +86,8 @@ pub async fn find(
             Err(error_response) if error_response.is_access_denied() => {
                 access_error.get_or_insert_with(|| error_response.description(credentials));
             }
-            // Report the earlier refusal: a registry may hide from anonymous users an image that valid credentials
-            // would show.
+            // Earlier credentials were refused, so report that instead of this error. A registry may answer "not found"
+            // to anonymous users for an image that valid credentials would show.
             Err(_) if access_error.is_some() => break,
             Err(error_response) => return Err(repository.failure(&error_response)),
         }
@@ -103,7 +104,9 @@ pub async fn find(
     Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", access_error.unwrap_or_default())))
 }
 
-/// For `map_err`. A transient error is never `Unavailable`, since it must not change which program a run tests.
+/// Returns a function for `map_err` that converts a transfer error. A transient error becomes `Unusable`, never
+/// `Unavailable`. Otherwise a brief outage of the registry would make a run test a stub or a packaged program instead
+/// of the image.
 fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
     move |failure| match failure.kind {
         Kind::Disturbed(_) => Failure::Unusable(format!("{host} does not serve it now: {failure}")),
@@ -151,7 +154,8 @@ impl ErrorResponse {
 
     /// The registry's message on one line, without the password.
     fn description(&self, credentials: &RegistryAuth) -> String {
-        // Refused credentials may be quoted in any form.
+        // Omit the message of a 401 response: it may quote the refused credentials in an encoding that the replacement
+        // below would miss.
         if self.errors.is_empty() || self.status == 401 {
             return format!("HTTP status {}", self.status);
         }

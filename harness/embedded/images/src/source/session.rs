@@ -18,15 +18,16 @@ pub enum Challenge {
 }
 
 impl Challenge {
-    /// The challenge in the response to a request for `url`. A server to which a registry redirects gets no
-    /// credentials.
+    /// Reads the `WWW-Authenticate` challenge from the response to a request for `url`. Returns `None` if there is no
+    /// challenge, or if the request was redirected to another server, which must not get the credentials.
     pub fn from_response(url: &str, response: &Response) -> Option<Self> {
         Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
         let headers =
             response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|header| header.to_str().ok());
         let headers: Vec<&str> = headers.collect();
-        // An HTTPS registry must name an HTTPS token service. Otherwise it could name a cloud's metadata service, and
-        // would then receive the token that this service returns.
+        // An HTTPS registry must name an HTTPS token service. Otherwise a malicious registry could name the cloud's
+        // metadata service, which uses plain HTTP, and this client would fetch the machine's cloud token and send it to
+        // the registry.
         let is_as_secure = |service: &Url| service.scheme() == "https" || response.url().scheme() == "http";
         let service = headers.iter().copied().find_map(token_service).filter(is_as_secure);
         (!headers.is_empty()).then(|| service.map_or(Self::Password, Self::Token))
@@ -78,12 +79,13 @@ impl Session {
         Ok(tokens.find(|token| !token.is_empty()).map(str::to_owned))
     }
 
-    /// One attempt to get a path of the repository. A token that has expired is renewed.
+    /// Sends a GET request for a path of the repository. If the registry answers 401, for example because the token has
+    /// expired, logs in again and repeats the request once. Other errors are not retried.
     pub async fn get(&self, path: &str, headers: HeaderMap) -> Result<Response, Failure> {
         let url = format!("{}{}/{path}", self.api, self.repository);
         let complete = |request: RequestBuilder| authorised(request.headers(headers.clone()), &self.granted.lock());
         let response = self.client.get(&url, complete).await?;
-        // A wrong password that is sent again and again may lock the account.
+        // Do not repeat a request whose password was refused, since repeated failures may lock the account.
         let has_sent_password = matches!(*self.granted.lock(), RegistryAuth::Basic(..));
         if response.status() == StatusCode::UNAUTHORIZED
             && !has_sent_password
