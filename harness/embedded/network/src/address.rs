@@ -14,18 +14,19 @@
 
 use std::net::Ipv4Addr;
 
-/// Where the API server listens inside the cluster's namespace.
+/// The address of the API server inside the cluster's network namespace.
 pub const CONTROL_PLANE: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 254);
 
-/// Where the DNS server listens inside the cluster's namespace. On real clusters DNS is a pod, and policies select it
-/// as one; no node has index 0, so no other pod has this address.
+/// The address of the DNS server inside the cluster's network namespace. It is in the pod range, because on real
+/// clusters DNS is a pod, and NetworkPolicies select it as one. No real pod gets this address, because no node has the
+/// index 0.
 pub const DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 244, 0, 10);
 
 /// A host outside the cluster, for egress tests. It is a documentation address (RFC 5737), which no real host has.
 pub const OUTSIDE: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 10);
 
-/// A host outside the cluster in each private range (RFC 1918). Each is near the end of its range, so a policy that
-/// lists only the start of the range, such as `172.16.0.0/16` instead of `172.16.0.0/12`, misses the host.
+/// A simulated external host in each private range (RFC 1918). Each is near the end of its range, so that tests notice
+/// a NetworkPolicy that covers only the start of the range, such as `172.16.0.0/16` instead of `172.16.0.0/12`.
 pub const PRIVATE: [Ipv4Addr; 3] =
     [Ipv4Addr::new(10, 255, 255, 10), Ipv4Addr::new(172, 31, 255, 10), Ipv4Addr::new(192, 168, 255, 10)];
 

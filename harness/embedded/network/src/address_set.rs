@@ -1,4 +1,4 @@
-//! Sets of addresses, as the ranges that the kernel's sets take.
+//! Sets of IPv4 addresses, stored as ranges so that they can be written to nftables interval sets.
 
 use std::net::Ipv4Addr;
 

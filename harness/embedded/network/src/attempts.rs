@@ -1,5 +1,5 @@
-//! Records the connections that pods open, in two nftables sets. `tried` is filled before Services and policies reject
-//! connections, and `passed` after.
+//! Records the connections that pods open, in two nftables sets. A connection is added to `tried` before the rules of
+//! Services and NetworkPolicies can reject it, and to `passed` if it gets past those rules.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -17,7 +17,8 @@ const TABLE: &str = "attempts";
 const WHAT: &str = "record the connections of pods";
 const UDP: u8 = 17;
 
-/// Each set with the priority of its chains. Services refuse at 0, and policies at 10.
+/// The name of each set, and the priority of the chains that fill it. These chains run just before and just after the
+/// rules that reject connections, which have priority 0 for Services and 10 for NetworkPolicies.
 const SETS: [(&str, i8); 2] = [("tried", -1), ("passed", 11)];
 
 /// Starts to record. When a set is full, further connections are not recorded, but their packets still pass.
@@ -34,7 +35,8 @@ pub(crate) async fn record(namespace: &NetNs) -> Result<()> {
                 "chain {set}-{hook} {{ type filter hook {hook} priority {priority}; jump note-{set}; }}"
             );
         }
-        // Without the test for SYN, a late answer on a closed connection would count as a call in the other direction.
+        // Record only the SYN packet of a TCP connection. Otherwise a late reply on a closed connection would be
+        // recorded as a new connection in the opposite direction.
         let _ = writeln!(text, "chain note-{set} {{");
         for first in ["tcp flags & (syn | ack) == syn", "meta l4proto udp"] {
             let key = "ip saddr . ip daddr . meta l4proto . th dport";

@@ -1,8 +1,10 @@
-//! The cluster's namespace, and the attachment of pods to it.
+//! Creates the cluster's network namespace, and attaches pods to it. In this module, "namespace" always means a Linux
+//! network namespace.
 //!
-//! A pod's end of its veth pair is `eth0` with a `/32` address and a default route to [`POD_GATEWAY`]; the cluster's
-//! end has a `/32` route to the pod with the node's address as source, so that a node's probes come from the node.
-//! MAC addresses are fixed and entered as permanent neighbours, so there is no ARP delay.
+//! Each pod has its own namespace, which a veth pair connects to the cluster's. The pod's end is `eth0`, with a `/32`
+//! address and a default route to [`POD_GATEWAY`]. The cluster's end has a `/32` route to the pod. That route's source
+//! is the address of the pod's node, so that the kubelet's probes come from the node. MAC addresses are fixed and
+//! entered as permanent neighbours, so there is no ARP delay.
 
 use std::collections::HashMap;
 use std::fs;
@@ -39,7 +41,8 @@ use crate::{attempts, dns, nft, outside, services};
 /// The name of the file that the cluster's namespace is mounted on.
 const CLUSTER_FILE: &str = "cluster";
 
-/// The kernel picks interface indices from 1 upwards; veth indices start here and follow from the pod's address.
+/// The base of the interface indices of veth pairs, which are computed from the pod's address. It is far above the
+/// indices that the kernel assigns, which start at 1.
 const FIRST_VETH_INDEX: u32 = 0x1_0000;
 
 /// The offset from the index of a veth pair's outer end to the index of the end inside the pod. The kernel accepts a
@@ -50,8 +53,8 @@ const INSIDE_OFFSET: u32 = 0x1_0000;
 /// A pod's network namespace and address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PodAttachment {
-    /// The file of the pod's network namespace, for processes of this PID namespace. It is there until the pod is
-    /// detached.
+    /// The path of the pod's network namespace. The path is valid only for processes in the same PID namespace as this
+    /// one, and only until the pod is detached.
     pub netns: PathBuf,
     pub address: Ipv4Addr,
 }
@@ -121,12 +124,13 @@ impl ClusterNetwork {
         let services = services::nft::table(&[]).render();
         nft::load(self.namespace(), services::WHAT, services).await?;
         attempts::record(self.namespace()).await?;
-        // Denies all pods until policies are compiled.
+        // These empty rules deny the traffic of all pods until the NetworkPolicies have been compiled.
         let policies = policies::nft::table(&Rules::default()).render();
         nft::load(self.namespace(), policies::WHAT, policies).await
     }
 
-    /// The namespace that holds the nodes and the control plane: also that of pods with `hostNetwork`.
+    /// The cluster's namespace, which has the addresses of the nodes and the control plane. Pods with `hostNetwork` run
+    /// in it too.
     pub fn namespace(&self) -> &NetNs {
         &self.shared.namespace
     }
@@ -140,9 +144,11 @@ impl ClusterNetwork {
         Ok(())
     }
 
-    /// Creates a pod's namespace on a node, with an unused address. An attached pod keeps its attachment.
+    /// Creates the namespace of the pod with the uid `pod`, and gives it an unused address of its node. If the pod is
+    /// already attached, returns the existing attachment.
     ///
-    /// Returns once policies and faults cover the pod, which requires [`ClusterNetwork::run`] to be running.
+    /// Waits until the rules for NetworkPolicies and faults include the pod, so [`ClusterNetwork::run`] must be
+    /// running.
     pub async fn attach(&self, pod: &str, node: NodeIndex) -> Result<PodAttachment> {
         if let Some(attachment) = self.attachment(pod) {
             return Ok(attachment);
@@ -188,7 +194,7 @@ impl ClusterNetwork {
         unrouted
     }
 
-    /// Where a pod is attached.
+    /// Returns the namespace and address of the pod with this uid, or `None` if the pod is not attached.
     pub fn attachment(&self, pod: &str) -> Option<PodAttachment> {
         Some(self.shared.state.lock().pods.get(pod)?.0.clone())
     }
@@ -200,8 +206,8 @@ impl ClusterNetwork {
 
     /// Injects a fault under a name that the caller chooses. Replaces a fault of the same name.
     ///
-    /// Pods are only known while [`ClusterNetwork::run`] runs. A fault follows a pod that is recreated with another
-    /// address.
+    /// The pods that the fault names are resolved to addresses only while [`ClusterNetwork::run`] is running. If such a
+    /// pod is recreated with another address, the fault applies to the new address.
     pub async fn disturb(&self, name: &str, fault: TrafficFault) -> Result<()> {
         self.faults().put(self.namespace(), name, fault).await
     }
@@ -268,7 +274,7 @@ impl ClusterNetwork {
         self.shared.dns_cache.flush();
     }
 
-    /// The updates of Service rules that were late.
+    /// The record of updates to the nftables rules for Services that were applied late.
     pub fn late_updates(&self) -> &LateUpdates {
         &self.shared.late_updates
     }
@@ -277,7 +283,7 @@ impl ClusterNetwork {
         &self.shared.coverage
     }
 
-    /// A connection from the node's side, as the kubelet's probes make them. The caller sets the deadline.
+    /// Opens a connection from the cluster's namespace, as the kubelet does for a probe. There is no timeout.
     pub async fn connect(&self, to: SocketAddr) -> Result<TcpStream> {
         self.namespace().connect(to).await
     }
@@ -287,7 +293,7 @@ impl ClusterNetwork {
         self.namespace().listen(at).await
     }
 
-    /// A connection from inside a pod. The caller sets the deadline.
+    /// Opens a connection from the namespace of the pod with this uid. There is no timeout.
     pub async fn connect_from(&self, pod: &str, to: SocketAddr) -> Result<TcpStream> {
         let namespace = self.shared.state.lock().pods.get(pod).map(|(_, namespace)| namespace.clone());
         let unknown = || std::io::Error::other("the pod is not attached to the network");
@@ -373,7 +379,8 @@ impl Shared {
 /// The routing table for packets to pods that are gone.
 const GONE_PODS_TABLE: u32 = 1;
 
-/// `ip_forward` first: writing it resets some of the others.
+/// The kernel parameters of the cluster's namespace. `ip_forward` must come first, because writing it resets some of
+/// the others.
 const CLUSTER_SYSCTLS: &[(&str, &str)] = &[
     ("ipv4/ip_forward", "1"),
     // Services route packets back the way they came, which must not cause ICMP redirects.
@@ -387,17 +394,19 @@ const CLUSTER_SYSCTLS: &[(&str, &str)] = &[
     ("ipv6/conf/default/disable_ipv6", "1"),
 ];
 
-/// As containerd sets them: any user may bind any port. The loopback interface keeps `::1`.
+/// The kernel parameters of a pod's namespace. As with containerd, any user may bind any port. IPv6 is disabled only
+/// for new interfaces, so the loopback interface keeps `::1`.
 const POD_SYSCTLS: &[(&str, &str)] =
     &[("ipv4/ip_unprivileged_port_start", "0"), ("ipv6/conf/default/disable_ipv6", "1")];
 
-/// Allows ping for all groups. A user namespace has fewer groups, and the kernel refuses unmapped ones.
+/// Allows all groups to use ping. If the kernel refuses the full range of group ids, as it does in a user namespace
+/// that maps only some of them, the first 65536 ids are allowed instead.
 fn allow_unprivileged_ping() -> Result<()> {
     let up_to = |last: &str| sysctl(&[("ipv4/ping_group_range", &format!("0 {last}"))]);
     up_to("2147483647").or_else(|_| up_to("65535"))
 }
 
-/// Sets up the namespace of the calling thread as a cluster's.
+/// Configures the calling thread's namespace as the cluster's namespace.
 fn set_up_cluster() -> Result<RouteSocket> {
     sysctl(CLUSTER_SYSCTLS)?;
     let mut socket = RouteSocket::open()?;
