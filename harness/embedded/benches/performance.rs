@@ -1,8 +1,9 @@
-//! The time until an embedded cluster is ready, its idle memory, and the start of 100 pods:
-//! `cargo bench -p gauntlet-embedded [-- KUBECONFIG]`.
+//! Measures how long an embedded cluster takes to become ready, how much memory it uses when idle, and how long it
+//! takes to start 100 pods. Run it with `cargo bench -p gauntlet-embedded [-- KUBECONFIG]`.
 //!
-//! With a kubeconfig, the pods are also started on its current cluster, in a namespace that is then deleted. That
-//! cluster needs the pause image and room for them. Prints figures and asserts nothing. Needs root, `runc` and `nft`.
+//! If a kubeconfig is given, the same pods are also started on its current cluster for comparison, in a namespace that
+//! is deleted afterwards. That cluster needs the pause image and room for 100 pods. The benchmark prints figures and
+//! asserts nothing. It needs root, `runc` and `nft`.
 
 // The tests use more of this module than the benchmark does.
 #[allow(dead_code)]
