@@ -139,8 +139,8 @@ fn is_runtime(name: &str) -> bool {
 
 /// Parses a `stat` file, which begins with `PID (NAME) STATE`. The name may contain any character, even parentheses.
 fn name_and_state(stat: &str) -> Option<(String, char)> {
-    let (previous_scan, after) = stat.rsplit_once(')')?;
-    let (_, name) = previous_scan.split_once('(')?;
+    let (before, after) = stat.rsplit_once(')')?;
+    let (_, name) = before.split_once('(')?;
     Some((name.to_owned(), after.trim_start().chars().next()?))
 }
 
