@@ -30,7 +30,8 @@ pub fn is_json() -> bool {
 /// Redacts the secrets of the current run.
 static RUN_REDACTOR: OnceLock<Redactor> = OnceLock::new();
 
-/// Passes all later errors and logs through this redactor, which may still learn more secrets.
+/// Makes all later errors and logs pass through this redactor. Secrets that the redactor learns after this call are
+/// hidden too.
 pub fn redact_with(redactor: Redactor) {
     // A process executes only one run, so the redactor is set only once.
     let _ = RUN_REDACTOR.set(redactor);
@@ -45,7 +46,8 @@ pub fn print_line(line: impl Display) {
     print_coloured(&printable(&line.to_string()));
 }
 
-/// As [`print_line`], for text that is [`printable`] except for its colours.
+/// Like [`print_line`], but escapes nothing, so that colour codes survive. The caller must have passed the text itself
+/// through [`printable`].
 pub fn print_coloured(line: &str) {
     if !is_json() {
         write_line(line);

@@ -49,7 +49,7 @@ fn normalise_proxies() {
 fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_core::Error> {
     normalise_proxies();
     console::init_logging(cli.verbose);
-    // Fails only if a provider is installed already, which is fine.
+    // This fails only if rustls already has a crypto provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()

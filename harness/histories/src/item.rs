@@ -1,4 +1,4 @@
-//! The things in a store that anomalies, shortfalls and differences of datasets refer to.
+//! Identifies the key, message, job or other thing in a store that a result is about, such as a message that was lost.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -43,7 +43,7 @@ pub enum Item {
     Job { id: String },
     /// The completion of a job.
     JobEnd { id: String },
-    /// A job's id that different submissions received.
+    /// A job id that the system gave to more than one submission.
     SharedJobId { id: String },
     /// Some jobs, by their ids.
     Jobs { ids: Vec<String> },
@@ -52,7 +52,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// Names an item of a dataset, for a sentence that already says that the items are keys.
+    /// Formats the item like `Display`, but omits the word "key", for sentences that already say that they list keys.
     pub fn in_dataset(&self) -> String {
         match self {
             Self::Key { key } => key.clone(),
@@ -60,7 +60,7 @@ impl Item {
         }
     }
 
-    /// Names an item after "the final state of".
+    /// Formats the item so that it can follow the words "the final state of" in a message.
     pub fn as_a_whole(&self) -> String {
         match self {
             Self::Stream { name } => name.clone(),

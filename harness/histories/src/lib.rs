@@ -1,4 +1,5 @@
-//! What clients did, and what that shows about a store: data and pure functions that know nothing of Kubernetes.
+//! Histories of client operations, and the checkers that find anomalies in them. The crate contains only data and pure
+//! functions, and knows nothing of Kubernetes.
 //!
 //! - [`history`]: client operations and their outcomes
 //! - [`checkers`]: lost, phantom, duplicated and reordered data, and unavailability

@@ -17,7 +17,7 @@ findings! {
         );
 }
 
-/// Parts of the names of StorageClasses whose volumes are directories.
+/// A StorageClass whose name contains one of these words is assumed to provide directories instead of disks.
 const DIRECTORY_CLASSES: [&str; 3] = ["local", "hostpath", "nfs"];
 
 pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
@@ -44,7 +44,7 @@ pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Ve
     new_disks(lint, workload).into_iter().filter_map(problem).collect()
 }
 
-/// The names of the volumes that may be disks which are provisioned for this workload.
+/// Returns the names of the workload's volumes whose PVCs may be provisioned as new, empty disks.
 fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
     let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
     let templates = templates.filter_map(|template| Some((template["metadata"]["name"].as_str()?, &template["spec"])));

@@ -36,7 +36,8 @@ impl<'a> Lint<'a, '_> {
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
         // If an autoscaler can scale to zero, a blocked drain completes once it does.
         let never_scales_to_zero = workloads.iter().all(|workload| workload.scaled_from != Some(0));
-        // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
+        // Count only pods that a drain evicts, which excludes those of DaemonSets. `min_replicas` is their number after
+        // every autoscaler has scaled down to its minimum.
         let evicted = workloads.iter().filter(|workload| is_evicted(workload) && never_scales_to_zero);
         let (replicas, min_replicas) = evicted.fold((0, 0), |(total, min_replicas), workload| {
             (
@@ -102,9 +103,9 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
         || pods(&spec["maxUnavailable"]) == Some(0)
 }
 
-/// Why a known store loses its quorum after all the evictions that its PDBs allow. `None` if it keeps its quorum or has
-/// no PDB. Other `selected` workloads that run the same kind of store count as members too, unless both workloads are
-/// large enough to be clusters of their own.
+/// Returns a finding if the workload is a known store, and its PDBs allow so many evictions that it loses its quorum.
+/// The pods of other `selected` workloads that run the same kind of store count as members too, unless both workloads
+/// have at least three replicas and so may be separate clusters.
 fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
     let voter =

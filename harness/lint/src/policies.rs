@@ -25,7 +25,7 @@ findings! {
         => format!("it allows port {port} of Service {service}, but the pods' target port is {reached_on}");
 }
 
-/// Port name prefixes of containers that a cluster injects into pods.
+/// The prefixes of the port names of injected sidecars, such as Istio's. The manifests do not declare these ports.
 const INJECTED_PORT_PREFIXES: [&str; 4] = ["dapr-", "http-envoy-", "istio-", "linkerd-"];
 
 impl Pods<'_> {
@@ -34,7 +34,7 @@ impl Pods<'_> {
         containers.flat_map(|container| list(container, "ports"))
     }
 
-    /// The cause that all findings about this closed port of these pods share.
+    /// Returns the cause "these pods accept no ingress on `port`". Findings with the same cause are merged into one.
     pub(super) fn closed_port(&self, port: Option<u64>) -> Cause {
         Cause::Ingress { workload: self.manifest.name().to_owned(), port }
     }
@@ -53,7 +53,7 @@ impl<'a> Lint<'a, '_> {
         let selector = &policy.object["spec"]["podSelector"];
         let pods = self.selected(namespace, selector);
         if pods.is_empty() {
-            // A policy for a whole namespace is also for the pods that others deploy there.
+            // A policy that selects a whole namespace may be meant for pods that other applications deploy there.
             let is_for_future_pods =
                 self.pods.is_empty() || (!is_specific(selector) && policy.stated_namespace().is_some());
             return self.selects_none(policy, selector).filter(|_| !is_for_future_pods).into_iter().collect();
@@ -72,7 +72,7 @@ impl<'a> Lint<'a, '_> {
         selecting_specs.flat_map(|spec| list(spec, "ports")).collect()
     }
 
-    /// Service ports that a policy allows instead of the pods' target ports.
+    /// Reports ingress rules that allow a Service's `port`, such as 80, instead of its `targetPort`, such as 3000.
     fn ports_of_services(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let rules = list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
@@ -105,7 +105,8 @@ impl<'a> Lint<'a, '_> {
         mistaken.collect()
     }
 
-    /// Makes a rule's problem an error if one of these Service ports stays blocked, and a warning otherwise.
+    /// Makes `problem` an error if the policies block one of these Service `ports` on the pods, and a warning
+    /// otherwise.
     fn error_if_blocking(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
         let mut pairs = pods.iter().flat_map(|pods| ports.iter().map(move |port| (pods, port)));
         match pairs.find(|(pods, port)| self.blocks_port(pods, port)) {
@@ -140,8 +141,8 @@ impl<'a> Lint<'a, '_> {
         problems
     }
 
-    /// The target pods of an egress rule, and what may create more; `None` if it is meant for pods of
-    /// other deployments.
+    /// Returns the pods that an egress rule selects as destinations, and the [`Creator`] that may add more such pods at
+    /// run time. Returns `None` if the rule may be meant for pods that are not in the manifests.
     fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
         const NAME: &str = "kubernetes.io/metadata.name";
         let mut peers = Vec::new();
@@ -185,7 +186,8 @@ impl<'a> Lint<'a, '_> {
         }
         let cause = |port: &Value| first.closed_port(first.port(target_port(port)));
         if let Some(problem) = self.closed(service) {
-            // A further Service without clients, such as one for metrics, may be closed on purpose.
+            // A Service without clients, such as one for metrics, may be blocked on purpose if the pods are still
+            // reachable through another Service.
             let has_effect = self.service_ports(first).iter().all(is_blocked) || self.client(service, None).is_some();
             return vec![(ANSWERS, problem.error_if(has_effect).caused_by(cause(blocked[0])))];
         }
@@ -196,7 +198,8 @@ impl<'a> Lint<'a, '_> {
         blocked.into_iter().filter_map(port_problem).collect()
     }
 
-    /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
+    /// Reports a Service that is unreachable because policies allow ingress to its pods only on ports other than its
+    /// target ports.
     pub(super) fn closed(&self, service: &Manifest) -> Option<Problem> {
         let namespace = service.namespace();
         let spec = &service.object["spec"];
@@ -215,13 +218,13 @@ impl<'a> Lint<'a, '_> {
         })
     }
 
-    /// Whether policies allow some ingress to the pods, but none on this port. Pods without any ingress rule do not
-    /// count as blocked, because a policy outside the manifests may admit their clients.
+    /// Whether policies allow some ingress to the pods, but none to the target of this Service port. Pods without any
+    /// ingress rule do not count as blocked, because a policy outside the manifests may allow their clients.
     fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
         self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port, &|_| true)
     }
 
-    /// The ports of a Service on which the policies of the manifests admit nothing to any of its pods.
+    /// Returns the ports of a Service on which the NetworkPolicies allow no traffic to any of its pods.
     pub(super) fn closed_ports(&self, service: &Manifest) -> Vec<u64> {
         let spec = &service.object["spec"];
         let selector = json!({"matchLabels": spec["selector"]});
@@ -232,8 +235,8 @@ impl<'a> Lint<'a, '_> {
         list(spec, "ports").filter(is_closed).filter_map(|port| port["port"].as_u64()).collect()
     }
 
-    /// Whether an ingress rule may admit any pod: one of the manifests, one that is created later,
-    /// or one from elsewhere.
+    /// Whether an ingress rule may allow traffic from any source. This is false only if all of its `from` entries
+    /// select pods in `namespace` that are not in the manifests and that nothing creates later.
     fn has_peers(&self, namespace: &str, rule: &Value) -> bool {
         let is_absent = |peer: &Value| {
             let selector = &peer["podSelector"];
@@ -246,8 +249,8 @@ impl<'a> Lint<'a, '_> {
         list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
     }
 
-    /// Whether policies isolate the pods, and no rule accepted by `is_effective` admits traffic to this Service port's
-    /// target.
+    /// Whether policies isolate the pods, and none of their ingress rules allows traffic to the target of this Service
+    /// port. Rules for which `is_effective` returns false are ignored.
     fn is_closed(&self, pods: &Pods<'a>, port: &Value, is_effective: &dyn Fn(&Value) -> bool) -> bool {
         let Some(rules) = self.ingress_rules(pods) else {
             return false;
@@ -260,7 +263,8 @@ impl<'a> Lint<'a, '_> {
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
     pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
-        // Policies do not isolate pods that stand in for an external host, since they would not apply to the real host.
+        // Pods that stand in for an external host never count as isolated, since no policy would apply to the real
+        // host.
         let mut replacements = replacement::services(self.manifests).into_iter();
         if replacements.any(|replacement| {
             replacement.namespace() == pods.namespace
@@ -282,15 +286,17 @@ impl<'a> Lint<'a, '_> {
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
     }
 
-    /// Whether a selector uses labels that no pod starts with, in a namespace whose pods may relabel themselves or
-    /// each other, as Vault's do.
+    /// Whether a selector may match once the pods have labelled themselves, as Vault's do with `vault-active: "true"`.
+    /// This requires that the selector's other labels match some pods, and that a pod in the namespace has the
+    /// permission to modify pods.
     pub(super) fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
         const SWITCHES: [&str; 4] = ["true", "false", "yes", "no"];
         let pods_in_namespace = || self.pods.iter().filter(|pods| pods.namespace == namespace);
         let mut reduced_selector = selector.clone();
         if let Some(labels) = reduced_selector["matchLabels"].as_object_mut() {
             let known = || pods_in_namespace().flat_map(|pods| pods.labels.keys().copied());
-            // Keep a misspelt key in the selector, so that the selector matches nothing.
+            // Drop the labels that pods may set later: unknown keys, and known keys with a value such as `true`. Keep a
+            // key that is one typo away from a known key, so that a misspelt selector still matches nothing.
             labels.retain(|key, value| match known().map(|known| strsim::damerau_levenshtein(known, key)).min() {
                 Some(0) => !SWITCHES.contains(&value.as_str().unwrap_or_default()),
                 distance => distance == Some(1),
@@ -301,7 +307,7 @@ impl<'a> Lint<'a, '_> {
             && pods_in_namespace().any(|pods| self.may_change_pods(pods))
     }
 
-    /// Whether a role of the manifests lets the account of these pods change pods.
+    /// Whether the manifests give the ServiceAccount of these pods the permission to patch or update pods.
     fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
         let account = service_account(pods.spec);
         let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
@@ -332,7 +338,8 @@ impl<'a> Lint<'a, '_> {
         is_role && self.selected(namespace, &selector_without_role).iter().any(runs_patroni)
     }
 
-    /// Whether a selector uses labels that operators set: those of a domain that no pod in the manifests uses.
+    /// Whether a selector uses a label that an operator probably sets. That is a well-known operator label, or a label
+    /// with a prefix such as `strimzi.io/`, if no pod in the manifests has that label or prefix.
     pub(super) fn is_of_operators(&self, selector: &Value) -> bool {
         const COMMON: &str = "app.kubernetes.io";
         const OPERATOR_LABELS: [&str; 5] =
@@ -354,7 +361,7 @@ pub(super) fn is_specific(selector: &Value) -> bool {
     !selects(selector, &BTreeMap::<&str, &str>::new())
 }
 
-/// Names of ports in a rule that none of these pods has.
+/// Returns the port names in a rule that none of these pods declares.
 fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
     let is_injected = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
     let unknown = list(rule, "ports")

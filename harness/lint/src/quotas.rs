@@ -1,5 +1,6 @@
-//! Pods that ResourceQuotas and LimitRanges reject: containers that omit a counted resource, and pods that exceed a
-//! limit.
+//! Finds pods that a ResourceQuota or a LimitRange rejects, because they exceed it or because a container omits a
+//! request or limit that the quota requires. In this file, `counted` is a key of a quota's `spec.hard`, such as
+//! `limits.cpu`.
 
 use super::{Lint, Problem};
 use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS, STARTS};
@@ -30,8 +31,8 @@ const ROUNDING_TOLERANCE: f64 = 1.000_001;
 const GIBIBYTE: f64 = 1024.0 * 1024.0 * 1024.0;
 
 impl<'a> Lint<'a, '_> {
-    /// Containers that omit a resource that a quota counts, and pods that exceed the quota: alone, while a job runs, or
-    /// during a rolling update.
+    /// Reports containers that omit a request or limit that the quota requires. Also reports if the long-running pods
+    /// exceed the quota, either on their own, together with a Job's pod, or during a rolling update.
     pub(super) fn quota(&self, quota: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let namespace = quota.namespace();
         let spec = &quota.object["spec"];
@@ -76,8 +77,8 @@ impl<'a> Lint<'a, '_> {
         hard().map(|(counted, _)| counted).filter_map(omitted_resource).chain(exceeded).collect()
     }
 
-    /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
-    /// is enough, since concurrent updates then take turns.
+    /// Reports a rolling update that needs a surge pod for which the quota has no room. Only the Deployment with the
+    /// largest pod is checked: if that pod fits, concurrent updates can take turns.
     fn blocked_rollout(&self, namespace: &str, counted: &str, hard_limit: &Value) -> Option<(BuiltInCheck, Problem)> {
         let surging =
             self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
@@ -123,13 +124,14 @@ impl<'a> Lint<'a, '_> {
         amounts.max_by(|one, other| one.1.total_cmp(&other.1))
     }
 
-    /// What one pod of a workload needs of a counted resource, with the defaults of LimitRanges.
+    /// Returns the amount of `counted` that one pod of the workload needs, after the defaults of LimitRanges are
+    /// applied.
     fn demand_of_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
         let (requests_or_limits, resource) = counted.split_once('.').unwrap_or(("requests", counted));
         let default = || {
             let ranges = self.manifests.by_kind("LimitRange").filter(|range| range.namespace() == workload.namespace);
             let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
-            // Which of several defaults applies is not defined.
+            // Kubernetes does not define which of several defaults applies, so assume the smallest.
             items.filter_map(|item| amount(default_of(item, requests_or_limits, resource)?)).min_by(f64::total_cmp)
         };
         match (requests_or_limits, resource) {
@@ -175,13 +177,15 @@ impl<'a> Lint<'a, '_> {
 /// Whether a quota has enough of one resource for the long-running pods when every autoscaler is at its maximum.
 #[derive(Debug, PartialEq, Eq)]
 pub enum RoomAtMaximum {
-    /// The amounts are written as in manifests.
+    /// `wanted` and `allowed` are formatted as Kubernetes quantities, such as `4Gi`.
     Known { fits: bool, wanted: String, allowed: String },
-    /// The quota has scopes, a container has neither an amount nor a default, or a DaemonSet has a pod on every node.
+    /// The manifests do not determine the total. The quota has scopes, a container has neither its own amount nor a
+    /// default, or the total depends on the number of nodes because there is a DaemonSet.
     Unknown,
 }
 
-/// One entry for each resource of pods that the quota counts: their number, CPU and memory.
+/// Checks whether the quota still suffices when every autoscaler is at its maximum. Returns one entry for each key of
+/// the quota that limits the number of pods, CPU or memory.
 pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Vec<(&'a str, RoomAtMaximum)> {
     let namespace = quota.namespace();
     let spec = &quota.object["spec"];
@@ -219,7 +223,8 @@ fn needs_surge(workload: &Workload<'_>) -> bool {
     replicas > 0 && workload.rollout_limits(replicas).is_some_and(|limits| limits.unavailable == 0)
 }
 
-/// Whether a Job or CronJob starts by itself while the long-running pods exist.
+/// Whether a Job or CronJob may run at the same time as the long-running pods. A suspended Job or a `pre-install` hook,
+/// for example, does not.
 fn runs_beside_services(job: &Workload<'_>) -> bool {
     let object = &job.manifest.object;
     let hooks = object["metadata"]["annotations"]["helm.sh/hook"].as_str().unwrap_or_default();
@@ -229,7 +234,7 @@ fn runs_beside_services(job: &Workload<'_>) -> bool {
     !(runs_alone || follows_deletion || is_stopped)
 }
 
-/// The request or limit that an item of a LimitRange gives containers without one.
+/// Returns the default request or limit that an entry of a LimitRange applies to containers that set none.
 pub fn default_of<'a>(item: &'a Value, requests_or_limits: &str, resource: &str) -> Option<&'a Value> {
     let fields: &[&str] = if requests_or_limits == "requests" {
         &["defaultRequest", "default", "max", "min"]
@@ -259,7 +264,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// What is reported for a quota of 4 CPUs, a default limit of 1, a Deployment without limits and two equal Jobs.
+    /// Lints a quota of 4 CPUs, a default limit of 1 CPU, a Deployment without limits, and a Job and a CronJob with the
+    /// CPU limit `of_job`. Returns, for each finding, the CPUs needed and the name of the job that it counts.
     fn exceeded(replicas: u32, of_job: &str, suspend: bool, hook: &str) -> Vec<(String, Option<String>)> {
         let object = |kind: &str, name: &str, spec: Value| {
             let metadata = json!({"name": name, "annotations": {"helm.sh/hook": hook}});

@@ -26,12 +26,12 @@ findings! {
 /// ConfigMaps that Kubernetes, Istio and OpenShift write into every namespace.
 const BUILT_IN_CONFIG_MAPS: [&str; 3] = ["kube-root-ca.crt", "istio-ca-root-cert", "openshift-service-ca.crt"];
 
-/// The keys that a cluster puts into a Secret of this type.
+/// The type of a ServiceAccount token Secret, and the keys that Kubernetes adds to such a Secret.
 const ACCOUNT_TOKEN_KEYS: (&str, [&str; 3]) = ("kubernetes.io/service-account-token", ["token", "ca.crt", "namespace"]);
 
 impl<'a> Lint<'a, '_> {
-    /// Missing objects that pods need to start. Secrets, StorageClasses and PriorityClasses usually come from
-    /// elsewhere.
+    /// Reports missing objects and keys that the pods need in order to start. Missing Secrets, StorageClasses and
+    /// PriorityClasses are normally not reported, because they are usually created outside the manifests.
     pub(super) fn references(&self, workload: &Workload<'a>) -> Vec<LintFinding<'a>> {
         let mut problems = Vec::new();
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
@@ -105,7 +105,7 @@ impl<'a> Lint<'a, '_> {
         })
     }
 
-    /// A cluster deletes the token Secret of a ServiceAccount that does not exist.
+    /// Reports a token Secret whose ServiceAccount is missing. Kubernetes deletes such a Secret.
     pub(super) fn token(&self, secret: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         const ACCOUNT: &str = "kubernetes.io/service-account.name";
         let account = secret.object["metadata"]["annotations"][ACCOUNT].as_str();
@@ -121,7 +121,8 @@ impl<'a> Lint<'a, '_> {
         Vec::from_iter(problem.map(|problem| (REFERS, problem.error_if(self.running().any(needs_secret)))))
     }
 
-    /// A binding's Role must exist in its namespace. ClusterRoles usually come from elsewhere.
+    /// Reports a binding whose Role is missing from its namespace. Missing ClusterRoles are not reported, because they
+    /// are usually created outside the manifests.
     pub(super) fn binding(&self, binding: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let role = &binding.object["roleRef"];
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
@@ -145,8 +146,8 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// The keys of required Secrets that are mounted by a `subPath`. For a missing one, the kubelet mounts an empty
-/// directory.
+/// Returns the keys of non-optional Secrets that containers mount with `subPath`. If such a key is missing, the kubelet
+/// mounts an empty directory in its place.
 pub fn sub_path_keys<'a>(workload: &Workload<'a>) -> Vec<RequiredObject<'a>> {
     let key = |mount: &'a Value| {
         let key = mount["subPath"].as_str().filter(|path| !["", "."].contains(path) && !path.contains('/'))?;

@@ -49,14 +49,15 @@ impl<'a> Lint<'a, '_> {
         }
     }
 
-    /// The objects of a kind that select a workload by this key of their `spec`.
+    /// Returns the specs of the objects of `kind` whose selector, which is at `spec[key]`, matches the workload.
     fn selecting(&self, kind: &str, key: &str, workload: &Workload<'a>) -> Vec<&'a Value> {
         let here = self.manifests.by_kind(kind).filter(|manifest| manifest.namespace() == workload.namespace);
         let specs = here.map(|manifest| &manifest.object["spec"]);
         specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
     }
 
-    /// The effect of a PDB that selects no pods: a replicated workload has no PDB. `None` if there is no such workload.
+    /// Describes the harm of a PDB that selects no pods, by naming a replicated workload that has no PDB. Returns
+    /// `None` if there is no such workload.
     fn without_pdb(&self, pdb: &Manifest, selector: &Value) -> Option<String> {
         let lacks = |workload: &&Workload<'a>| {
             (workload.replicas() > 1 || workload.scaled_from.is_some())
@@ -67,7 +68,7 @@ impl<'a> Lint<'a, '_> {
         Some(format!("the replicas of {} {} have no PDB", workload.kind, workload.name))
     }
 
-    /// The effect of a Service that selects no pods, if a client or a workload evidently needs the Service.
+    /// Describes the harm of a Service that selects no pods. Returns `None` if nothing evidently needs the Service.
     fn without_service(&self, service: &Manifest, selector: &Value) -> Option<String> {
         let spec = &service.object["spec"];
         if let Some(client) = self.client(service, None) {
@@ -86,7 +87,8 @@ impl<'a> Lint<'a, '_> {
         is_exposed.then(|| "it is exposed to clients outside of the cluster".to_owned())
     }
 
-    /// The effect of a NetworkPolicy that selects no pods, if a workload evidently needs its rules.
+    /// Describes the harm of a NetworkPolicy that selects no pods. Returns `None` if no workload evidently needs its
+    /// rules.
     fn without_policy(&self, policy: &Manifest, selector: &Value) -> Option<String> {
         let ports = || list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let lacks = |workload: &&Workload<'a>| {
@@ -119,7 +121,8 @@ pub(super) fn nearly_selects(selector: &Value, labels: &BTreeMap<&str, &str>) ->
     labels.iter().any(|(own_key, own_value)| is_misspelt(&format!("{key}={value}"), &format!("{own_key}={own_value}")))
 }
 
-/// Whether two names differ by one letter. Names such as `v1` and `v2`, or `zone-a` and `zone-b`, differ on purpose.
+/// Whether two names differ by one typo. Pairs such as `v1` and `v2`, or `zone-a` and `zone-b`, do not count, because
+/// they differ on purpose.
 pub(super) fn is_misspelt(name: &str, meant: &str) -> bool {
     let words = |text: &str| {
         let words = text.split(|letter: char| !letter.is_alphabetic());

@@ -1,4 +1,4 @@
-//! Services that select no pods, and Ingresses, routes and webhooks that lead to none.
+//! Finds Services that select no pods, and Ingresses, routes and webhooks whose traffic reaches no pod.
 
 use super::causes::Cause;
 use super::creators::Wanted;
@@ -39,13 +39,14 @@ impl<'a> Lint<'a, '_> {
         list(spec, "ports").filter_map(problem).collect()
     }
 
-    /// Whether a dead Service port matters: it has a client, or it was meant for a pod port that now gets no traffic.
+    /// Whether it does harm that this Service port's `targetPort` names no container port. It does, for example, if the
+    /// port has a client, or was probably meant for a container port that now gets no traffic.
     fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
         let spec = &service.object["spec"];
         let targeted_ports: Vec<u64> =
             self.service_ports(pods).iter().filter_map(|service_port| pods.port(target_port(service_port))).collect();
-        // A headless Service does not translate ports. If the pods declare the port, direct clients still reach it, and
-        // only routes and webhooks are affected.
+        // Clients of a headless Service connect straight to the pods, so `targetPort` does not matter to them. If the
+        // pods declare the Service's port number, only routes and webhooks are affected.
         if spec["clusterIP"] == "None" {
             let is_declared =
                 pods.declared_ports().any(|container_port| container_port["containerPort"] == port["port"]);
@@ -69,7 +70,7 @@ impl<'a> Lint<'a, '_> {
             || self.client(service, Some(port)).is_some()
     }
 
-    /// Without its Service, a webhook rejects every request that it matches.
+    /// Reports webhooks whose Service or Service port is missing. Such a webhook rejects every request that it matches.
     pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let webhook_problem = |webhook: &'a Value| {
             let called_service = &webhook["clientConfig"]["service"];
@@ -100,7 +101,8 @@ impl<'a> Lint<'a, '_> {
         let others = self.manifests.by_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));
         problems.extend(others.flat_map(|other| nginx::duplicate_paths(ingress, other)));
         for backend in paths.chain([&spec["defaultBackend"]]).map(|backend| &backend["service"]) {
-            // The AWS load balancer controller finds the backend of that name in an annotation.
+            // With the port name `use-annotation`, the AWS load balancer controller reads the backend from an
+            // annotation, so no Service is needed.
             let is_annotated = backend["port"]["name"] == "use-annotation";
             let Some(name) = backend["name"].as_str().filter(|_| !is_annotated) else { continue };
             problems.extend(self.leads_nowhere(Some(ingress), ingress.namespace(), name, &backend["port"]));
@@ -123,8 +125,8 @@ impl<'a> Lint<'a, '_> {
         services.filter_map(problem).map(|problem| (REFERS, problem)).collect()
     }
 
-    /// Why traffic to this Service port, given by number or name, reaches no pod. `from` is the referring object, if
-    /// its reference names no namespace.
+    /// Returns a problem if traffic to this Service port, given by number or name, reaches no pod. `from` is the
+    /// Ingress or route that refers to the Service, or `None` if the reference states the Service's namespace.
     fn leads_nowhere(&self, from: Option<&Manifest>, namespace: &str, name: &str, port: &Value) -> Option<Problem> {
         let Some(service) = self.manifests.find("Service", namespace, name) else {
             return Some(match from {

@@ -1,12 +1,12 @@
-//! Guesses whether another application of the cluster supplies a missing object, if that application could not be read
-//! in full.
+//! Guesses whether a missing object is supplied by another application in the cluster, one whose manifests Gauntlet
+//! could not read in full.
 
 use super::Lint;
 use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes, list};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// An application, or an object of it, whose content is not known.
+/// An application, or one of its objects, whose rendered manifests are unknown. An example is a remote Helm chart.
 #[derive(Debug, Clone)]
 pub struct Unread {
     application: String,
@@ -15,10 +15,10 @@ pub struct Unread {
     /// The names after which the application's objects may be named: the name of the application itself, of its
     /// release, of its chart or of a remote base.
     stems: BTreeSet<String>,
-    /// The strings in its values and local files.
+    /// The strings that occur in the application's Helm values and local files.
     mentioned: BTreeSet<String>,
-    /// Whether the application's objects may have any name. A chart's objects are named after the chart or by its
-    /// values.
+    /// Whether the application's objects may have any name. This is false for a chart, whose object names are assumed
+    /// to come from `stems` or `mentioned`.
     has_any_name: bool,
 }
 
@@ -29,7 +29,7 @@ const STEMS: [&str; 4] = ["chart", "releaseName", "nameOverride", "fullnameOverr
 const CHARTS: [&str; 4] = ["chart", "chartRef", "helm", "helmCharts"];
 
 impl Unread {
-    /// An application of which only these documents are known: its declaration, and the files that could be read.
+    /// Describes an application of which only `documents` are known: its declaration, and the files that could be read.
     pub fn from_documents(application: &str, namespace: Option<&str>, documents: &[Value]) -> Self {
         let addresses = documents.iter().flat_map(|document| list(document, "resources")).filter_map(Value::as_str);
         let base_url_parts =
@@ -48,7 +48,7 @@ impl Unread {
             if manifest.name().is_empty() || !is_of_kubernetes(manifest.group()) {
                 unread.learn("", object);
             } else {
-                // Learn only from metadata: an object that is merely referred to does not belong to this application.
+                // Read only the metadata. The rest may name objects that this application uses but does not supply.
                 unread.learn("", &object["metadata"]);
                 unread.learn("", &object["spec"]["template"]["metadata"]);
             }
@@ -56,7 +56,7 @@ impl Unread {
         unread
     }
 
-    /// An object that a setting may change in unknown ways, for example by substituting a variable.
+    /// Describes an object that may change in unknown ways before it is applied, for example by variable substitution.
     pub fn from_object(application: &str, manifest: &Manifest) -> Self {
         let namespace = Some(manifest.namespace()).filter(|namespace| !namespace.contains('$'));
         let known = Self::from_documents(manifest.name(), namespace, &[]);
@@ -79,7 +79,7 @@ impl Unread {
         }
     }
 
-    /// Whether one of the stems is a hyphen-separated part of `name`.
+    /// Whether `name` contains one of the stems as whole hyphen-separated words, as `cache-master` contains `cache`.
     fn has_stem(&self, name: &str) -> bool {
         self.stems.iter().any(|stem| format!("-{name}-").contains(&format!("-{stem}-")))
     }
@@ -118,8 +118,8 @@ pub(super) fn is_followed(manifest: &Manifest) -> bool {
         || (manifest.group() == "argoproj.io" && manifest.kind().starts_with("App"))
 }
 
-/// A copy of the manifests that keeps workloads whose name also occurs in another namespace. Contracts cannot tell such
-/// workloads apart, but lint rules can.
+/// Returns a copy of the manifests that also has the workloads that were set aside as unusable only because another
+/// namespace has a workload of the same name. Contracts cannot tell such workloads apart, but lint rules can.
 pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();

@@ -1,5 +1,5 @@
-//! The calls without which a pod never becomes ready: those that its scripts wait for, and those that decide whether an
-//! init container or a probe succeeds.
+//! Finds the network calls that must succeed before a pod can become ready. These are calls that a script waits for, as
+//! in `until nc -z db 5432`, and calls whose failure fails an init container or a probe.
 
 use super::Lint;
 use super::commands::{OWN_NAMESPACE, with_variables};
@@ -11,7 +11,7 @@ use gauntlet_core::manifests::workload::{PROBES, Workload};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Beginnings of the names of programs that fail unless they reach the address in their arguments.
+/// Name prefixes of programs that fail unless they reach the address in their arguments.
 const CLIENTS: [&str; 18] = [
     "curl",
     "dockerize",
@@ -77,7 +77,7 @@ fn required_commands(source: &Value, variables: &BTreeMap<String, String>, must_
     let tokens = shell::tokens(&script);
     let may_give_up = ["break", "exit 0", "return"].iter().any(|end| script.contains(end));
     let mut found = if may_give_up { vec![] } else { shell::awaited(&tokens) };
-    // A pipe or an alternative hides a failure.
+    // A pipe, `||` or `set +e` can hide the failure of a command.
     if !script.contains('|') && !script.contains("set +e") {
         let statements = decisive_statements(&tokens, must_succeed, is_strict);
         found.extend(
@@ -87,7 +87,8 @@ fn required_commands(source: &Value, variables: &BTreeMap<String, String>, must_
     found.into_iter().map(|command| command.into_iter().map(str::to_owned).collect()).collect()
 }
 
-/// The statements whose failure makes the script fail. With `is_strict` the shell ends at the first failure.
+/// Returns the statements whose failure makes the script fail. `is_strict` means that the shell exits at the first
+/// failure, as with `set -e`.
 fn decisive_statements(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Token]> {
     const COMPOUND: [&str; 7] = ["if", "for", "while", "until", "case", "{", "function"];
     let all: Vec<&[Token]> =

@@ -35,7 +35,8 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
     }))
 }
 
-/// How many values of the node label `key` the pod spec accepts, such as two zones. `None` if it does not list them.
+/// Returns the number of values of the node label `key` that the pod spec accepts, for example 2 if its node affinity
+/// lists two zones. Returns `None` if the spec lists no values.
 fn named_places(spec: &Value, key: &str) -> Option<u64> {
     if spec["nodeName"].is_string() || spec["nodeSelector"][key].is_string() {
         return Some(1);

@@ -180,7 +180,7 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
         found(&(SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &rule, 1) + service))
     };
     assert_eq!(policy(3000), [""; 0]);
-    // The Service web has its target port by name.
+    // The Service `web` is reported too, although it gives its target port by name.
     let expected = ["web", "direct"].map(|service| {
         let finding = format!("it allows port 80 of Service {service}, but the pods' target port is 3000");
         format!("kubernetes.references-resolve NetworkPolicy: {finding}")
@@ -450,7 +450,7 @@ fn replicas_that_must_not_share_a_node_cannot_share_a_disk() {
         (apart("preferredDuringSchedulingIgnoredDuringExecution"), "ReadWriteOnce", 0),
         (spread("DoNotSchedule"), "ReadWriteOnce", 1),
         (spread("ScheduleAnyway"), "ReadWriteOnce", 0),
-        // Whether an update starts depends on the node that its pod gets.
+        // Without a placement rule there is no error, because the pods may be scheduled on the same node.
         ("restartPolicy: Always".to_owned(), "ReadWriteOnce", 0),
     ] {
         let volumes = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]";

@@ -1,4 +1,5 @@
-//! Objects that are defined twice. `kubectl apply` keeps the last definition, and two controllers overwrite each other.
+//! Finds objects that are defined twice. `kubectl apply` keeps only the last definition, and two GitOps controllers
+//! that each apply one definition overwrite each other.
 
 use super::{LintFinding, Problem};
 use base64::Engine as _;
@@ -17,7 +18,8 @@ findings! {
     };
 }
 
-/// Annotations of objects that exist only for a while, or that Flux applies in addition to another definition.
+/// Annotations that make a second definition harmless. Hooks exist only for a while, and Flux's `ssa` annotation
+/// (unless it is `Override`) applies an object without replacing the other definition.
 const NOT_EXCLUSIVE: [&str; 3] = ["helm.sh/hook", "argocd.argoproj.io/hook", "kustomize.toolkit.fluxcd.io/ssa"];
 
 /// The key by which duplicate definitions are recognised. `None` for an object that overwrites no other, such as a
@@ -40,7 +42,7 @@ pub fn split(manifests: Vec<Manifest>) -> (Vec<Manifest>, Vec<Manifest>) {
     manifests.into_iter().partition(|_| is_last.pop() == Some(true))
 }
 
-/// A finding at the last definition of each object whose definitions differ.
+/// Reports each object whose definitions differ. The finding points to the last definition.
 pub fn findings(manifests: &[Manifest]) -> Vec<LintFinding<'_>> {
     by_object(manifests).filter_map(|definitions| finding(&definitions)).collect()
 }
@@ -82,7 +84,7 @@ fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {
     Some(LintFinding { breaks: ACCEPTED, manifest, problem: Problem { is_warning, ..problem } })
 }
 
-/// The object with the `stringData` of a Secret in its `data`, as the API stores it.
+/// Returns the object as the API server would store it, with a Secret's `stringData` moved into `data`.
 fn stored(manifest: &Manifest) -> Value {
     let mut object = manifest.object.clone();
     let is_secret = manifest.kind() == "Secret" && (object["data"].is_object() || object["data"].is_null());

@@ -19,7 +19,7 @@ findings! {
 }
 
 pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
-    // A Job may name a PVC only to have it bound.
+    // A Job may list a PVC without mounting it, only to make Kubernetes bind the PVC.
     if !workload.is_serving() {
         return vec![];
     }

@@ -38,8 +38,8 @@ const ONE_POD: &str = "ReadWriteOncePod";
 const HOST: &str = "kubernetes.io/hostname";
 
 impl<'a> Lint<'a, '_> {
-    /// Replicas that must run on different nodes but share a single-node volume. If they may share a node, whether they
-    /// start depends on the cluster.
+    /// Reports replicas that must run on different nodes but share a ReadWriteOnce volume. Replicas that may run on the
+    /// same node are left to [`Self::contested_pvc`].
     pub(super) fn shared_pvc(&self, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         if workload.kind != "Deployment" || workload.replicas() < 2 || !must_spread(workload) {
             return None;
@@ -48,8 +48,8 @@ impl<'a> Lint<'a, '_> {
         Some((STARTS, Problem::new(name, SharedPvc { pvc: name.to_owned() })))
     }
 
-    /// Reports a single-node or single-pod volume that two pods of a workload need at once, as replicas or during an
-    /// update. A single-node volume still works on a one-node cluster, or if the volume ties its pods to a node.
+    /// Reports a ReadWriteOnce or ReadWriteOncePod volume that two pods of a workload need at once, as replicas or
+    /// during an update. ReadWriteOnce is only a warning, because it works if both pods are scheduled on the same node.
     pub(super) fn contested_pvc(&self, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         if workload.stated_replicas() == 0 || self.shared_pvc(workload).is_some() {
             return None;
@@ -78,14 +78,14 @@ impl<'a> Lint<'a, '_> {
         used.map(|pvc| (pvc.name(), &pvc.object["spec"])).collect()
     }
 
-    /// `subPath` mounts of files that the ConfigMap lacks: pods get empty directories instead.
+    /// Reports `subPath` mounts of files that the ConfigMap lacks. The pods get an empty directory instead of the file.
     pub(super) fn sub_paths(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
         let missing = |mount: &Value| {
             let path = mount["subPath"].as_str().map(|path| path.trim_matches('/')).filter(|path| !path.is_empty())?;
             let source = &list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?["configMap"];
             let name = source["name"].as_str().filter(|_| source["optional"] != true)?;
             let map = self.manifests.find("ConfigMap", workload.namespace, name)?;
-            // An empty ConfigMap is filled in elsewhere.
+            // Assume that something outside the manifests fills an empty ConfigMap.
             if ["data", "binaryData"].iter().all(|part| map.object[*part].is_null()) {
                 return None;
             }
@@ -143,7 +143,8 @@ fn is_for_one_node(pvc: &Value) -> bool {
     is_provisioned && has_modes && list(pvc, "accessModes").all(|mode| mode == "ReadWriteOnce")
 }
 
-/// The paths in a volume of this ConfigMap.
+/// Returns the paths of the files in a volume that mounts the ConfigMap `map`. `source` is the volume's `configMap`
+/// field.
 fn files<'v>(source: &'v Value, map: &'v Value) -> impl Iterator<Item = &'v str> {
     let chosen = list(source, "items").filter_map(|item| item["path"].as_str());
     let parts = ["data", "binaryData"].into_iter().filter(move |_| source["items"].is_null());
@@ -151,7 +152,7 @@ fn files<'v>(source: &'v Value, map: &'v Value) -> impl Iterator<Item = &'v str>
     chosen.chain(keys)
 }
 
-/// Whether a path names this file or a directory above it.
+/// Whether `path` is `file` itself or a directory that contains it.
 fn is_within(file: &str, path: &str) -> bool {
     file.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

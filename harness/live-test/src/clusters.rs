@@ -1,23 +1,24 @@
-//! A limit on the clusters that the tests of one program run at the same time.
+//! Limits the number of clusters that the tests of one test binary run at the same time.
 //!
-//! Tests that mostly wait run on more threads than there are processors. Too many clusters would starve each other, so
-//! a test reserves a slot for each cluster that it starts.
+//! These tests mostly wait, so they run on more threads than there are processors. Too many clusters would starve each
+//! other of CPU, so a test reserves a *slot* for each cluster that it starts.
 
 use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
 
-/// A cluster needs a processor while it starts, and little afterwards.
+/// Clusters can share a processor, because a cluster needs a whole one only while it starts.
 pub(crate) const SLOTS_PER_PROCESSOR: usize = 2;
 
 static SLOTS: LazyLock<Slots> = LazyLock::new(|| Slots::new(total()));
 
-/// How many slots this machine has. There is one extra slot, so that a test can compute while the others wait for their
-/// clusters.
+/// Returns the number of slots on this machine. It includes one extra slot, so that one test can use the CPU while the
+/// others wait for their clusters.
 pub fn total() -> usize {
     SLOTS_PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from) + 1
 }
 
-/// Blocks until `count` slots are free, or all of them if the machine has fewer. Callers are served in the order of
-/// their arrival. A test must reserve only once: waiting for more slots while holding some can deadlock.
+/// Blocks until `count` slots are free, and reserves them. If the machine has fewer slots, it reserves all. Callers are
+/// served in the order of their arrival. A test must reserve only once: waiting for more slots while holding some can
+/// deadlock.
 pub fn reserve(count: usize) -> Reservation {
     SLOTS.reserve(count)
 }
@@ -77,7 +78,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns once another thread has asked for `count` slots.
+    /// Spawns a thread that reserves `count` slots, and returns as soon as that thread has joined the queue.
     fn enqueue(slots: &'static Slots, count: usize) -> JoinHandle<Reservation> {
         let before = slots.queue().arrived;
         let thread = spawn(move || slots.reserve(count));

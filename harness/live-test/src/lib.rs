@@ -1,8 +1,9 @@
 //! A harness for tests that need something that a machine may lack: root, Docker, or an installed program. If a
 //! requirement is missing, the test is reported as *ignored*, with the reason, and never as passed.
 //!
-//! The test harness of Rust decides at compile time what is ignored. So these programs have `harness = false` in their
-//! `Cargo.toml`, and each module lists its tests. A test that is not listed is dead code, which the compiler reports.
+//! Rust's built-in test harness decides at compile time which tests are ignored. Test binaries that use this crate
+//! therefore set `harness = false` in their `Cargo.toml`, and each module lists its tests. A test that is not listed is
+//! dead code, which the compiler reports.
 //!
 //! ```no_run
 //! fn a_container_starts() {
@@ -32,8 +33,8 @@ pub use libtest_mimic::Failed;
 use libtest_mimic::{Completion, Trial};
 pub use list::{Outcome, Test, concat, run};
 
-/// Where this environment variable is set, a missing requirement fails the test: a continuous integration job that has
-/// everything must not become green by ignoring tests.
+/// If this environment variable is set, a missing requirement fails the test. This keeps a CI job that should meet all
+/// requirements from passing by ignoring tests.
 pub const REQUIRE_ALL: &str = "GAUNTLET_REQUIRE_ALL";
 
 /// The reason why a test cannot run here, used as the payload of the panic that ends it.
@@ -53,7 +54,7 @@ fn trial(name: impl Into<String>, test: impl FnOnce() -> Result<(), Failed> + Se
 /// Ends the current test and reports it as ignored. It must be called on the test's own thread.
 ///
 /// # Panics
-/// Always: that is how the test ends. With [`REQUIRE_ALL`] it is a failure.
+/// Always unwinds, which is how the test ends. If [`REQUIRE_ALL`] is set, the test fails instead of being ignored.
 pub fn ignore(reason: impl Into<String>) -> ! {
     let reason = reason.into();
     if std::env::var_os(REQUIRE_ALL).is_some() {

@@ -1,4 +1,4 @@
-//! The list of a program's tests, and how they share the machine.
+//! Lists the tests of a test binary, and declares how much of the machine each test needs.
 
 use std::process::ExitCode;
 
@@ -15,7 +15,7 @@ macro_rules! tests {
     };
 }
 
-/// What a test returns: nothing if it fails by a panic, or else a result.
+/// The return type of a test function: `()` if the test fails by panicking, or else a `Result`.
 pub trait Outcome {
     /// # Errors
     /// The test has failed.
@@ -50,14 +50,14 @@ impl Test {
         Self { name: path.join("::"), body: Box::new(|| body().into_result()), is_slow: false, slots: 1 }
     }
 
-    /// Marks the test as slow, so that it runs only with `--ignored` or `--include-ignored`. It takes at least one
-    /// processor's slots: with more clusters running, a store might not recover within the time that its contract
+    /// Marks the test as slow, so that it runs only with `--ignored` or `--include-ignored`. A slow test reserves at
+    /// least a whole processor, because on a busier machine a store might not recover within the time that its contract
     /// allows.
     pub fn slow(self) -> Self {
         Self { is_slow: true, slots: self.slots.max(clusters::SLOTS_PER_PROCESSOR), ..self }
     }
 
-    /// Takes the slots of a whole processor: the test computes, measures time, or starts two clusters.
+    /// Reserves a whole processor, for a test that is CPU-heavy, measures time, or starts two clusters.
     pub fn busy(self) -> Self {
         Self { slots: clusters::SLOTS_PER_PROCESSOR, ..self }
     }
@@ -83,7 +83,7 @@ pub fn concat(modules: impl IntoIterator<Item = Vec<Test>>) -> Vec<Test> {
     modules.into_iter().flatten().collect()
 }
 
-/// Runs the tests of these modules that the command line selects. They start in the order of the lists.
+/// Runs the tests that the command line selects. They start in the order in which they are listed.
 pub fn run(modules: impl IntoIterator<Item = Vec<Test>>) -> ExitCode {
     let trials = modules.into_iter().flatten().map(Trial::from).collect();
     let mut arguments = Arguments::from_args();

@@ -1,4 +1,4 @@
-//! Programs that run as an ordinary user, for tests that run as root.
+//! Lets a test that runs as root start programs as an ordinary user.
 
 use std::fs;
 use std::io;
@@ -8,7 +8,7 @@ use std::process::Command;
 /// This user exists on every Debian system, and nothing runs as it.
 const NAME: &str = "games";
 
-/// The user's first subordinate id, above the ranges that tools allocate.
+/// The user's first subordinate id. It is above the ranges that tools such as `useradd` allocate.
 pub const FIRST_SUBORDINATE: u32 = 1_000_000_000;
 
 const SCRIPT: &str = r#"
@@ -59,8 +59,9 @@ impl OrdinaryUser {
     }
 }
 
-/// Copies a program so that it can be run at once. Another process writes the copy: children that other threads start
-/// would inherit the open file from this one, and a file that is open for writing cannot be executed (`ETXTBSY`).
+/// Copies a program so that it can be run at once. The copy is written by a child process, `install`. If this process
+/// wrote it, children that other threads start meanwhile would inherit the open file, and a file that is open for
+/// writing cannot be executed (`ETXTBSY`).
 ///
 /// # Errors
 /// `install` cannot be run, or fails.

@@ -26,10 +26,11 @@ const PACKAGES: &[(&str, &str)] = &[
     ("xz", "xz-utils"),
 ];
 
-/// Runs of Gauntlet hold the same lock while they install.
+/// The lock file that is held during an installation. Gauntlet itself uses the same file when it installs packages.
 const LOCK: &str = "/run/lock/gauntlet-apt";
 
-/// Installs the package `$1` without starting its services. `gauntlet clean` recognises the policy by its comment.
+/// Installs the package `$1`. A temporary `policy-rc.d` keeps the package's services from starting. If that file is
+/// left behind, `gauntlet clean` recognises it by the comment in it.
 const INSTALL: &str = r#"
 policy=/usr/sbin/policy-rc.d
 if [ ! -e $policy ]; then
@@ -55,7 +56,7 @@ pub fn ensure(name: &str) -> io::Result<()> {
 }
 
 fn install_if_missing(name: &str, package: &str) -> io::Result<()> {
-    // Look only under the lock: a program's file appears before its installation is complete.
+    // Take the lock before looking for the program, because its file appears before the installation is complete.
     let lock = File::create(LOCK)?;
     lock.lock()?;
     if is_installed(name) {

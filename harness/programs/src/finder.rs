@@ -1,4 +1,5 @@
-//! Looks for a release: in the directory that the user names, in the cache, on the machine, and then at its sources.
+//! Finds a [`Release`] of programs. It looks in the directory that the user names, then in the cache, then among the
+//! installed programs, and finally fetches the release from one of its sources.
 
 use crate::machine::{installed, search_path};
 use crate::notice::notice;
@@ -17,7 +18,7 @@ use std::time::{Duration, Instant};
 /// cache, such as `kubernetes-1.34.3`.
 const DIRECTORY_VARIABLE: &str = "GAUNTLET_PROGRAMS";
 
-/// The variable that overrides the cache directory of root or of the user.
+/// The environment variable that overrides the default cache directory.
 const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
 
 /// Root's cache, which all users read.
@@ -70,8 +71,8 @@ impl Finder {
     /// Finds the release, and fetches it first if it is missing and `no_install` is false.
     ///
     /// # Errors
-    /// The release is unavailable. The error says why each source failed, what to download, and where to put it. It
-    /// counts as invalid input, unless a source was only slow or busy.
+    /// The release is unavailable. The error says why each source failed, what to download, and where to put it. Its
+    /// exit code is that of invalid input, unless a source was only slow or busy.
     pub async fn ensure(&self, release: &Release, no_install: bool) -> Result<Found, Error> {
         if let Some(found) = self.locate(release).await {
             return Ok(found);
@@ -108,7 +109,7 @@ impl Finder {
         })
     }
 
-    /// The release, if this machine has it.
+    /// Returns the paths of the release's programs if this machine already has them. Fetches nothing.
     pub async fn locate(&self, release: &Release) -> Option<Found> {
         for SearchDirectory { directory, is_checked } in self.directories(release) {
             let found: Found = release.programs.iter().map(|program| (*program, directory.join(program))).collect();
@@ -189,14 +190,14 @@ impl Finder {
     }
 }
 
-/// Whether the programs in a directory run and have the right version. They are released together, so only the first is
-/// tested.
+/// Whether the programs in a directory run and have the right version. The programs of a release share one version, so
+/// only the first program is tested.
 async fn is_release(release: &Release, directory: &Path) -> bool {
     let Some(program) = release.programs.first() else { return false };
     version::reported(&directory.join(program)).await.is_some_and(|reported| release.is_met_by(&reported))
 }
 
-/// Says from time to time how long `work` has taken, and how much has arrived in `directory`.
+/// Awaits `work`, and periodically prints the elapsed time and the size of the files in `directory`.
 async fn with_progress<T>(what: &str, directory: &Path, work: impl Future<Output = T>) -> T {
     let started = Instant::now();
     let mut work = std::pin::pin!(work);
@@ -211,8 +212,8 @@ async fn with_progress<T>(what: &str, directory: &Path, work: impl Future<Output
     }
 }
 
-/// The path of a program in any version. For one of the [tools](releases::tools), the user's program directory and the
-/// cache are searched too.
+/// Returns the path of an installed program, without checking its version. For one of the [tools](releases::tools), the
+/// directory in `GAUNTLET_PROGRAMS` and the cache are searched first.
 pub fn find(name: &str) -> Option<PathBuf> {
     let tools = releases::tools();
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };
@@ -244,7 +245,8 @@ mod tests {
         archive.into_inner().unwrap().finish().unwrap()
     }
 
-    /// One test, because a file that is open for writing while another thread starts a process cannot be executed.
+    /// These cases run in sequence as one test. In parallel, one case could fork while another writes a program, and
+    /// executing that program would then fail with `ETXTBSY`.
     #[tokio::test]
     async fn releases_are_fetched_once_and_only_if_they_are_genuine() {
         for (file, content) in [("tool-linux", PROGRAM.to_vec()), ("tool.tar.gz", archive())] {

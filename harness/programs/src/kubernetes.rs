@@ -3,10 +3,11 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// Minor versions with their newest patch on conda-forge, the oldest first. Gauntlet has been run on these.
+/// The `(minor, patch)` versions that Gauntlet has been run on, oldest first. Each patch is the newest that conda-forge
+/// has for that minor version.
 const PINNED: [(u32, u32); 6] = [(29, 4), (30, 3), (31, 4), (32, 3), (33, 4), (34, 3)];
 
-/// A release of Kubernetes 1. The default is the newest one that Gauntlet is tested with.
+/// A Kubernetes version, `1.<minor>.<patch>`. The default is the newest one that Gauntlet is tested with.
 ///
 /// It is parsed from `1.32.3` or `1.32`. The short form means the pinned patch, or patch 0 if the version is newer than
 /// all pinned ones.
@@ -17,7 +18,8 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
-    /// The pinned patch of the version that a cluster reports, as in `v1.32.7-eks-4f2`. `None` if it is too old.
+    /// Maps the version that a cluster reports to the pinned patch of the same minor version, for example
+    /// `v1.32.7-eks-4f2` to 1.32.3. Returns `None` if the version is too old.
     pub fn nearest(reported: &str) -> Option<Self> {
         crate::version::numbers(reported).and_then(|(major, minor)| format!("{major}.{minor}").parse().ok())
     }

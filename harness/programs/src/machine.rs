@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// Directories that are searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
+/// Directories that are searched even if `PATH` omits them. Under cron, for example, `PATH` is only `/usr/bin:/bin`.
 const SYSTEM_DIRECTORIES: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 /// The directories with this machine's programs, in order. An embedded cluster uses the same ones.

@@ -1,4 +1,4 @@
-//! Messages for the user outside of a run's events.
+//! Prints messages for the user that are not events of a run, such as the progress of a download.
 
 use gauntlet_core::terminal::printable;
 use std::fmt::Display;
@@ -11,6 +11,6 @@ pub fn notice(line: impl Display) {
 
 /// As [`notice`], without ending the line.
 pub fn prompt(text: impl Display) {
-    // There is no other place to report that standard error is closed.
+    // Ignore a write error, since there is nowhere left to report it.
     let _ = std::io::stderr().write_all(printable(&text.to_string()).as_bytes());
 }

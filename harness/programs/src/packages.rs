@@ -1,4 +1,5 @@
-//! The command with which a user installs packages on this distribution. Callers know packages by Debian's names.
+//! Builds the command with which a user installs packages on this machine's distribution. Callers pass Debian's package
+//! names, which are translated.
 
 use crate::machine::installed;
 
@@ -28,7 +29,8 @@ const PACKAGE_NAMES: [(&str, [&str; 4]); 16] = [
     ("redis-server", ["redis"; 4]),
     ("redis-tools", ["redis"; 4]),
     ("uidmap", ["shadow-utils", "shadow", "shadow", "shadow-subids"]),
-    // Gauntlet runs these programs by names and paths that only Debian's packages have.
+    // The following packages have no counterparts, because Gauntlet relies on program names and paths that only
+    // Debian's packages have.
     ("postgresql", [""; 4]),
     ("prometheus-alertmanager", [""; 4]),
     ("prometheus-redis-exporter", [""; 4]),
@@ -39,8 +41,8 @@ impl Manager {
         Self::detect(|program| installed(program).is_some())
     }
 
-    /// Detects the package manager from the programs that a machine `has`. openSUSE may have an `apt-get` that only
-    /// calls zypper.
+    /// Detects the package manager. `has` says whether a program is installed. Apt counts only if `dpkg` is installed
+    /// too, because openSUSE may have an `apt-get` that only calls zypper.
     pub fn detect(has: impl Fn(&str) -> bool) -> Option<Self> {
         let all = [Self::Apt, Self::Zypper, Self::Dnf, Self::Pacman, Self::Apk];
         all.into_iter().find(|manager| has(manager.install_invocation().0) && (*manager != Self::Apt || has("dpkg")))
@@ -59,14 +61,15 @@ impl Manager {
 
     /// This manager's name for a Debian package; `None` if it has no suitable package.
     pub fn package(self, debian: &str) -> Option<&str> {
-        // The variants are in the order of the table's columns. `Apt` comes last and has no column, so it keeps
-        // Debian's name.
+        // The variants of `Manager` are in the order of the columns of `PACKAGE_NAMES`. `Apt` comes last and has no
+        // column, so it keeps Debian's name.
         let other =
             PACKAGE_NAMES.iter().find(|(name, _)| *name == debian).and_then(|(_, names)| names.get(self as usize));
         Some(other.copied().unwrap_or(debian)).filter(|name| !name.is_empty())
     }
 
-    /// The command that installs these packages of Debian, with a comment on those that it cannot install.
+    /// Returns the command that installs the counterparts of these Debian packages. A trailing shell comment lists the
+    /// packages that have no counterpart.
     pub fn command(self, debian: &[&str]) -> String {
         let (program, arguments) = self.install_invocation();
         let mut known: Vec<&str> = debian.iter().filter_map(|name| self.package(name)).collect();

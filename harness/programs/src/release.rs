@@ -5,13 +5,13 @@ use async_trait::async_trait;
 use gauntlet_core::Error;
 use std::path::Path;
 
-/// Programs that come together, in one version.
+/// One version of a set of programs that are released together, such as the Kubernetes control plane.
 pub struct Release {
     pub name: &'static str,
     pub version: String,
     pub programs: &'static [&'static str],
-    /// The oldest major and minor version that is accepted if it is already installed. `None` if only this exact
-    /// version is accepted.
+    /// The oldest `(major, minor)` version that is accepted in place of `version`, for example in a program that is
+    /// already installed. `None` if only `version` itself is accepted.
     pub oldest: Option<(u32, u32)>,
     pub sources: Vec<Box<dyn Source>>,
 }
@@ -57,7 +57,7 @@ pub trait Source: Send + Sync {
     /// Puts the release's programs into an empty `directory`, or installs them on the machine.
     async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched>;
 
-    /// The files that a person can download instead.
+    /// The URLs from which the user can download the release by hand.
     fn urls(&self) -> Vec<String> {
         Vec::new()
     }

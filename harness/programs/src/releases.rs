@@ -7,7 +7,7 @@ use crate::source::conda::Conda;
 use crate::source::pypi::Pypi;
 use crate::source::upstream::{Download, Upstream};
 
-/// The releases that consist of a single program, which [`crate::find`] looks up by name.
+/// The releases of standalone tools, whose programs [`crate::find`] looks up by name.
 pub fn tools() -> [Release; 9] {
     [kubectl(), helm(), nats_server(), envoy(), traefik(), minio(), minio_client(), rclone(), valkey()]
 }
@@ -33,15 +33,15 @@ pub fn kubernetes(version: Kubernetes) -> Release {
     Release { name: "kubernetes", version: version.to_string(), programs, oldest: None, sources }
 }
 
-/// The store of the control plane. Its sources have different versions, and Kubernetes works with all of them.
+/// The control plane's etcd. Each source provides a different version, and Kubernetes works with all of them.
 pub fn etcd() -> Release {
     let upstream = on_github("etcd-io/etcd", "3.5.21", &format!("etcd-v3.5.21-linux-{ARCH}.tar.gz"), "SHA256SUMS");
     let sources: Vec<Box<dyn Source>> = vec![Conda::new("etcd", "3.4.16"), Box::new(Debian("etcd-server")), upstream];
     Release { name: "etcd", version: "3".to_owned(), programs: &["etcd"], oldest: Some((3, 4)), sources }
 }
 
-/// Renders kustomizations, and runs the commands of documents. The kubectl of Debian 12 has a kustomize that is too
-/// old.
+/// Gauntlet uses kubectl to render kustomizations and to run commands from the user's documentation. The kubectl of
+/// Debian 12 is not accepted, because its built-in kustomize is too old.
 pub fn kubectl() -> Release {
     let version = Kubernetes::default();
     let programs = &["kubectl"];
@@ -50,7 +50,8 @@ pub fn kubectl() -> Release {
     Release { name: "kubectl", version: version.to_string(), programs, oldest: Some((1, 27)), sources }
 }
 
-/// Renders and installs charts. Helm 3 is not enough, since it does not pass hooks to a post-renderer.
+/// Gauntlet uses Helm to render and install charts. Helm 3 is not accepted, since it does not pass hooks to a
+/// post-renderer.
 pub fn helm() -> Release {
     let version = "4.2.0";
     let url = format!("https://get.helm.sh/helm-v{version}-linux-{ARCH}.tar.gz");
@@ -59,8 +60,8 @@ pub fn helm() -> Release {
     Release { name: "helm", version: version.to_owned(), programs: &["helm"], oldest: Some((4, 2)), sources }
 }
 
-/// The server of the image `nats:2.12`. Debian 12 has 2.9, which lacks current settings and was seen to occasionally
-/// lose a durable consumer's pending messages when servers rejoin under load.
+/// The server of the image `nats:2.12`. Debian 12 has 2.9, which is not accepted. It lacks newer settings, and was seen
+/// to occasionally lose a durable consumer's pending messages when servers rejoin under load.
 pub fn nats_server() -> Release {
     let version = "2.12.8";
     let file = format!("nats-server-v{version}-linux-{ARCH}.tar.gz");
@@ -94,7 +95,7 @@ pub fn envoy() -> Release {
     Release { name: "envoy", version: version.to_owned(), programs: &["envoy"], oldest: Some((1, 0)), sources }
 }
 
-/// Serves IngressRoutes if no controller does.
+/// Gauntlet uses Traefik to serve IngressRoutes if the cluster has no controller for them.
 pub fn traefik() -> Release {
     let version = "3.7.1";
     let file = format!("traefik_v{version}_linux_{ARCH}.tar.gz");
@@ -104,7 +105,8 @@ pub fn traefik() -> Release {
     Release { name: "traefik", version: version.to_owned(), programs: &["traefik"], oldest: Some((3, 0)), sources }
 }
 
-/// The program of the image `minio/minio`. Its versions are dates, and any will do. Upstream no longer offers it.
+/// The program of the image `minio/minio`. Its versions are dates, and any version is accepted. MinIO no longer offers
+/// downloads, so conda-forge is the only source.
 pub fn minio() -> Release {
     let sources: Vec<Box<dyn Source>> = vec![Conda::new("minio-server", "2025.01.20.14.49.07")];
     Release { name: "minio", version: "2025.01.20".to_owned(), programs: &["minio"], oldest: Some((0, 0)), sources }

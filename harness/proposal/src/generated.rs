@@ -1,5 +1,5 @@
-//! Values for Secrets that the manifests use but do not define. Programs must accept them: a name is short, a port is
-//! a number, and a certificate covers every name under which its pods are reached.
+//! Generates values for Secrets that the manifests use but do not define. The values must be valid for the programs
+//! that read them: a user name is short, a port is a number, and a certificate covers every host name of its pods.
 
 use gauntlet_core::connections::declared;
 use gauntlet_core::contract::prerequisites::SecretValue;
@@ -7,7 +7,7 @@ use gauntlet_core::manifests::{Manifests, list};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The name of every user, database and bucket.
+/// The value that is generated for every user name, database name and bucket name.
 const NAME: &str = "gauntlet";
 
 /// Known servers: the words that identify one in a variable's name, its URL scheme and its port.
@@ -20,13 +20,13 @@ const SERVERS: [(&[&str], &str, u16); 6] = [
     (&["postgres", "pg", "database", "db"], "postgres", 5432),
 ];
 
-/// The most pods of one StatefulSet that a certificate names one by one.
+/// The maximum number of pods of one StatefulSet whose host names a certificate lists individually.
 const MAX_NAMED_PODS: u64 = 16;
 
-/// The form of a generated password. It has 32 characters, the limit of MySQL's replication.
+/// The form of a generated password. It has 32 characters, because MySQL's replication accepts no longer password.
 pub const PASSWORD: SecretValue = SecretValue::RandomHex(16);
 
-/// The form of a generated value whose names do not reveal its purpose.
+/// The form of a generated value if neither its key nor the variables that read it reveal its purpose.
 pub const TOKEN: SecretValue = SecretValue::RandomHex(32);
 
 /// The contract's entry for a key of a Secret.
@@ -37,13 +37,13 @@ pub fn value(manifests: &Manifests<'_>, secret: (&str, &str), key: &str) -> Valu
     }
 }
 
-/// The value for a setting outside of a Secret.
+/// Generates a value for the setting `name`, which is not stored in a Secret.
 pub fn setting(name: &str) -> String {
     literal(name, &|_| "localhost".to_owned()).unwrap_or_else(|| NAME.to_owned())
 }
 
-/// The form of the value for a key of a Secret. The names of the variables that read the key reveal more than the key
-/// itself does.
+/// Chooses a literal or a random value for a key of a Secret. The names of the environment variables that read the key,
+/// such as `DB_USER`, are considered before the key itself, because they usually say more about its purpose.
 pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
     let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
     let variables =

@@ -102,8 +102,8 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Dir
     Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), directory))
 }
 
-/// The names of the schedule files, such as `found-1.yaml`, in which this shard's searches saved their failures. Names
-/// with a `/` are ignored, since they could lead out of the shard's directory.
+/// Returns the names of the files, such as `found-1.yaml`, in which this shard's searches saved the fault schedules
+/// that caused a failure. Names with a `/` are ignored, since they could lead out of the shard's directory.
 fn found_files(part: &Part) -> impl Iterator<Item = String> {
     let found = part.records.iter().filter_map(|record| match &record.event {
         Event::ScenarioFinished { observations, .. } => observations.found.as_ref(),

@@ -89,7 +89,7 @@ fn directories_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
     Ok(found)
 }
 
-/// Writes a report that has been rendered.
+/// Writes a rendered report to `path`. If `rendered` is an error, returns that error instead.
 fn write(path: &Path, rendered: Result<String, String>) -> Result<(), Error> {
     gauntlet_confinement::grants::check_output(path)?;
     std::fs::write(path, rendered.map_err(Error::harness)?)

@@ -40,8 +40,8 @@ pub struct RunPlan {
 }
 
 impl RunPlan {
-    /// Loads the deployment and plans this shard's share of the [`selected`] scenarios, or of the `search` if there is
-    /// one.
+    /// Loads the deployment and plans this shard's share of the [`selected`] scenarios. If `search` is given, plans a
+    /// search instead. `pulls_images` says whether the cluster's nodes pull their own images.
     ///
     /// # Errors
     /// The input is invalid.
@@ -55,7 +55,8 @@ impl RunPlan {
         }
         let (system, planned) = without_unasked(system, selected, arguments);
         let mut system = deployment::images::replaced(system, &arguments.image).await?;
-        // Only an embedded cluster keeps pods from reaching a real bucket, so suspend scheduled backups elsewhere.
+        // A backup CronJob could write to a real bucket. Only an embedded cluster blocks that traffic, so suspend these
+        // CronJobs on all other clusters.
         if arguments.cluster.cluster != "embedded" {
             gauntlet_backups::suspend_schedules(&mut system).await?;
         }
@@ -95,7 +96,7 @@ impl RunPlan {
 /// # Errors
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
-    // Listing has no provider, so plan as for a cluster whose nodes pull no images.
+    // `--list` creates no cluster provider, so plan as for an embedded cluster, whose nodes do not pull images.
     let plan = RunPlan::new(arguments, None, false).await?;
     plan.system
         .remarks
@@ -116,7 +117,8 @@ pub fn selected(arguments: &RunArgs, tests: &[&'static Test]) -> Result<Vec<Plan
         registry::with_tests(tests).into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
     let mut planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
     if arguments.schedule.is_some() {
-        // The schedule may be a copy of a built-in experiment and share its name. Keep only the user's file.
+        // The file of `--schedule` may be a copy of a built-in experiment, with the same name. Keep only the user's
+        // experiments: they belong to a `group`, and the built-in ones do not.
         planned.retain(|planned| planned.scenario.info().group.is_some());
     }
     check_selection(arguments, &planned)?;
@@ -146,9 +148,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     Ok(())
 }
 
-/// Drops the opt-in scenarios unless `--only` is given, and adds a remark that names them. A long scenario is opt-in
-/// unless the contract requests it. On an existing cluster, a scenario that may affect objects outside of the run is
-/// opt-in too.
+/// Removes the opt-in scenarios from the plan unless `--only` is given, and adds a remark that names them. A scenario
+/// is opt-in if it takes long and the contract has no promise for it to check. On an existing cluster, a scenario is
+/// also opt-in if it may affect objects that the run did not create.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     let plans =
         |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());

@@ -31,7 +31,7 @@ fn directories(collection: &str) -> impl Iterator<Item = PathBuf> {
         .filter(|directory| directory.is_dir())
 }
 
-/// The files of manifests, the charts and the kustomizations.
+/// The paths of all deployments in [`COLLECTIONS`]. Each is a manifest file, a chart or a kustomization.
 fn deployments() -> impl Iterator<Item = PathBuf> {
     let is_deployment = |path: &PathBuf| {
         ["before", "after", "deploy"].iter().any(|name| path.file_stem().is_some_and(|stem| stem == *name))
@@ -65,8 +65,8 @@ async fn plan(command: &str) -> RunPlan {
 /// selectable scenarios, and the stores, workloads, Ingresses and Services of the model.
 fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     let deployment = plan.system.overlay_contract().unwrap();
-    // Leave out scenarios that are planned only in case the running servers turn out to suit them. A contract that
-    // lists the stores may rule out these scenarios in advance.
+    // Some scenarios are planned only provisionally, because the running servers may turn out to have replicas, for
+    // example. Leave these out, since a contract that lists the stores may rule them out in advance.
     let certain = plan.applying().filter(|planned| planned.scenario.plan(deployment).is_ok());
     let mut all: BTreeSet<String> = certain.map(Planned::name).collect();
     for scenario in registry::all() {
@@ -115,14 +115,15 @@ impl Sample {
         command(&self.directory.path().join("live.yaml"), "")
     }
 
-    /// Writes a contract, in which the deployment is not the default overlay, and returns the command that runs it.
+    /// Writes `contract` with this sample as its overlay `live`, and returns the command that runs that overlay.
+    /// Another overlay is the default, so the command needs `--overlay`.
     fn with_contract(&self, mut contract: Value) -> String {
         contract["overlays"] = json!({"live": {"path": "live.yaml"}, "other": {"path": "other.yaml", "default": true}});
         std::fs::write(self.directory.path().join(gauntlet_systems::CONTRACT), contract.to_string()).unwrap();
         command(self.directory.path(), "--overlay live")
     }
 
-    /// Contracts that a user may begin with.
+    /// Typical first contracts for this sample: the one that `gauntlet init` proposes, and several minimal ones.
     fn contracts(&self) -> Vec<Value> {
         let manifests = Manifest::rendered(&self.objects);
         let restrictor = LoadRestrictor::RootOnly;
@@ -158,7 +159,8 @@ impl Sample {
         for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
             let first = plan(&command).await;
             let rerun = rerun_command(&arguments(&command), first.system.overlay_option(), &first.tests);
-            // The rerun commands of the other scenarios differ from the first one's only in the scenario name.
+            // Test only the first scenario and the upgrades. The rerun commands of all other scenarios differ from that
+            // of the first only in the scenario's name.
             let upgrades = first.applying().filter(|planned| planned.starts_from_previous_release());
             for planned in first.applying().take(1).chain(upgrades) {
                 let command = rerun.scenario(planned, Seed(7), None);
@@ -238,7 +240,8 @@ async fn the_contracts_in_this_repository_only_add() {
             let with = plan(&command(&directory, &format!("--overlay {overlay}"))).await;
             let sample = Sample::new(&directory.join(overlay), &with);
             let mut lost = &planned_checks(&plan(&sample.without_contract()).await) - &planned_checks(&with);
-            // With an entry under `backups`, other scenarios run the backup Job, and also restore from it.
+            // If the contract has an entry under `backups`, `backup.jobs` is replaced by scenarios that run the backup
+            // Job and also restore from it.
             if text.contains("\nbackups:") {
                 lost.retain(|check| !check.starts_with("backup.jobs"));
             }

@@ -8,7 +8,8 @@ use gauntlet_engine::bus;
 use gauntlet_report::{RunModel, html, json, junit, table};
 use std::path::Path;
 
-/// With `verbose`, every promise is listed with its result, and every measurement.
+/// Regenerates the reports and prints the results. With `verbose`, also prints the result of every promise, and every
+/// measurement.
 ///
 /// # Errors
 /// There is no such run, or its events cannot be read.

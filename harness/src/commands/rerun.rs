@@ -1,4 +1,4 @@
-//! Builds the rerun command from the arguments of a run.
+//! Builds the *rerun command*, which reports show so that the user can repeat a run or one of its scenarios.
 
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_core::Redactor;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
-/// `overlay` names the deployed overlay if the command needs `--overlay` to select it.
+/// `overlay` is the value for `--overlay`, or `None` if the command does not need that option.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>, tests: &[&'static Test]) -> RerunCommand {
     let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
     let scenario_names = registry::with_tests(tests).into_iter().flat_map(|scenario| scenario.info().names()).collect();
@@ -32,7 +32,7 @@ pub fn search_options(settings: Settings) -> String {
     format!("--for {}{shrinking}", whole(settings.length))
 }
 
-/// Formats a duration exactly, as `90s` or `10m`. Other formats may round it.
+/// Formats a duration in whole minutes (`10m`) if that is exact, and otherwise in seconds (`90s`).
 fn whole(time: Duration) -> String {
     match time.as_secs() {
         seconds if seconds > 0 && seconds.is_multiple_of(60) => format!("{}m", seconds / 60),
@@ -40,7 +40,8 @@ fn whole(time: Duration) -> String {
     }
 }
 
-/// The command for the whole run of which this run is a shard. It omits every option in which shards may differ.
+/// Returns the command that would execute all shards as one run. It omits the options in which shards may differ, such
+/// as `--shard` and `--parallel`.
 pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
     let mut argv = QuotedArgs(vec![rerun.whole()]);
     argv.options("--seed", arguments.seed);
@@ -104,7 +105,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     argv.joined()
 }
 
-/// The options that choose this machine's share of the run, plus the options from [`scenarios`].
+/// The options `--shard` and `--parallel`, followed by the options from [`scenarios`].
 fn selection(arguments: &RunArgs) -> String {
     let mut argv = QuotedArgs(vec![]);
     argv.options("--shard", arguments.shard);

@@ -24,8 +24,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// Executes the run, or the `search` in place of its scenarios.
-/// With `--events`, an error is also written to the event stream.
+/// Runs the selected scenarios, or a search if `search` is given. With `--events`, an error is also written to the
+/// event stream.
 ///
 /// # Errors
 /// The input is invalid (detected before anything is started), or reports cannot be written.

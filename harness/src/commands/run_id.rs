@@ -1,4 +1,5 @@
-//! Ids for runs that start now. Sixteen random bits distinguish those that start in the same second.
+//! Generates run ids. An id consists of the current time and sixteen random bits, which distinguish runs that start in
+//! the same second.
 
 use gauntlet_core::RunId;
 use gauntlet_engine::bus::now_ms;

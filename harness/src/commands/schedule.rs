@@ -11,7 +11,7 @@ use gauntlet_report::RunModel;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// How many recent runs are searched for an earlier run of the same overlay.
+/// The number of recent reports in which to look for the last run of the same system and overlay.
 const SEARCHED: usize = 5;
 
 /// The scenarios of this shard, or all scenarios if the run is not sharded.
@@ -33,7 +33,8 @@ pub fn schedule(
     planned: &[Planned],
     system: &System,
 ) -> Result<Schedule, Error> {
-    // A retained cluster never frees its slot for another, so such runs default to one cluster at a time.
+    // A cluster that is kept after its scenario goes on using the machine's resources. So `--keep` and `--reuse`
+    // default to one cluster at a time.
     let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
     let names_where = |predicate: fn(gauntlet_core::Info) -> bool| {

@@ -6,7 +6,7 @@ use gauntlet_core::{Error, ExitCode};
 use gauntlet_experiments::search::Settings;
 use std::time::Duration;
 
-/// How long the search tries to shrink the schedule of each finding.
+/// How long the search may spend on reducing a failing schedule of faults to a smaller one that still fails.
 const SHRINK_FOR: Duration = Duration::from_secs(600);
 
 /// # Errors

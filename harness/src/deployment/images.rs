@@ -36,7 +36,8 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
     Ok(system)
 }
 
-/// Adds a listening stub for each unavailable image of the system and of its previous release.
+/// Replaces each unavailable image, in the system and in its previous release, with a stub that only listens on the
+/// container's ports.
 pub async fn with_stubs(mut system: System, resolved_images: &ResolvedImages) -> System {
     let unavailable = resolved_images
         .iter()

@@ -36,7 +36,7 @@ struct Found {
 }
 
 impl Found {
-    /// Reads one input. `settings` are for a chart.
+    /// Reads one input, which is a path on the command line. `settings` apply if the input is a Helm chart.
     async fn new(path: &str, settings: &Settings, arguments: &RunArgs) -> Result<Self, Error> {
         let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
         let namespace = arguments.namespace.as_deref();
@@ -149,8 +149,9 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     Ok(system)
 }
 
-/// Selects the applications that `--app` names. An input in which none is named gets a default: for manifests, all
-/// applications that they declare; for a repository, its only application that may run pods.
+/// Selects the applications that `--app` names. If it names none of an input's applications, a default applies. For
+/// manifests, all applications that they declare are selected. For a repository, the only application that may run pods
+/// is selected.
 fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
     for name in names {
         let mut is_known = false;
@@ -189,12 +190,14 @@ fn append(all: &mut Selection, next: Selection, input: &str) {
     all.remarks.extend(next.remarks);
 }
 
-/// The last definition of each object. A Namespace without labels never replaces one with labels.
+/// Merges the manifests of all units, and keeps only the last definition of each object. As an exception, a Namespace
+/// without labels never replaces one with labels.
 fn merged(units: &[Unit]) -> Vec<Manifest> {
     let numbered =
         || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |manifest| (at, manifest)));
     let last = BTreeMap::from_iter(numbered().map(|(at, manifest)| (name_of(&manifest.object), at)));
-    // Hooks of one unit may share a name. Across units, only the last unit's hooks of that name are kept.
+    // One unit may have several hooks with the same name. If several units have a hook of that name, keep only the
+    // hooks of the last of these units.
     let stays = |(at, manifest): &(usize, &Manifest)| {
         !sync::is_hook(&manifest.object) || last[&name_of(&manifest.object)] == *at
     };

@@ -25,7 +25,7 @@ pub struct Read {
     pub by: Renderer,
     /// The name for the overlay.
     pub overlay: String,
-    /// The path that a run renders, relative to the contract.
+    /// The `path` that a contract's overlay needs for these manifests, relative to the contract's directory.
     pub path: String,
     /// The kustomize load restrictor with which `path` renders.
     pub restrictor: LoadRestrictor,
@@ -51,7 +51,7 @@ pub fn system_name(manifests: &[Manifest], overlay: &str) -> String {
 /// The path that means stdin, as in `kubectl apply -f -`.
 pub const STANDARD_INPUT: &str = "-";
 
-/// Reads manifests from stdin and also returns the raw text. `namespace` is for objects that set none.
+/// Reads manifests from stdin and also returns the raw text. Objects that set no namespace get `namespace`.
 ///
 /// # Errors
 /// The input is not a list of Kubernetes objects.
@@ -68,8 +68,8 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
 }
 
 /// Reads the manifests at `from`. File names in the result are relative to the directory `into`, which need not exist.
-/// `settings` are for a chart. `namespace` is for objects that set none, and is also the namespace of a chart's
-/// release.
+/// Objects that set no namespace get `namespace`. If `from` is a Helm chart, it is rendered with `settings`, as a
+/// release in `namespace`.
 ///
 /// # Errors
 /// There are no manifests, or they cannot be read or rendered.
@@ -138,7 +138,7 @@ pub fn last_of_each(manifests: Vec<Manifest>) -> Vec<Manifest> {
     twins::split(manifests).0
 }
 
-/// Converts a rendered chart.
+/// Converts a rendered chart, whose directory is `found`, to manifests. Each object's source file is its template.
 fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path) -> Read {
     let manifests = documents.into_iter().flat_map(|document| {
         let file = relative(&found.join(&document.template), into);
@@ -198,8 +198,8 @@ pub fn is_contract(file: &Path) -> bool {
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 
-/// Lists files recursively, without hidden ones and tests. Symlinks to directories are not followed, since they may
-/// form cycles.
+/// Lists files recursively, except hidden files, the user's Gauntlet tests and Gauntlet's reports. Symlinks to
+/// directories are not followed, since they may form cycles.
 pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     // Skip Gauntlet's own files: reports are written below the current directory by default, and contain manifests.
@@ -229,7 +229,7 @@ fn is_template(path: &Path) -> bool {
     gauntlet_confinement::text_of(path).is_ok_and(|text| text.contains("{{"))
 }
 
-/// Renders a kustomization with the source file of each object.
+/// Renders a kustomization, and records the source file of each object.
 async fn kustomization(
     directory: &Path,
     into: &Path,
@@ -258,8 +258,8 @@ async fn kustomization(
     Ok((objects.into_iter().map(manifest).collect(), by))
 }
 
-/// Renders the resources and components of a kustomization without its own patches. `namespace` is for objects that set
-/// none.
+/// Renders the resources and components that a kustomization lists, without applying that kustomization's patches.
+/// Objects that set no namespace get `namespace`.
 ///
 /// # Errors
 /// Rendering fails.
@@ -268,8 +268,8 @@ pub async fn without_patches(
     components: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
-    // The restrictor is off because the files are outside of the scratch directory. The kustomization has already
-    // rendered with its own restrictor.
+    // `origins` writes a temporary kustomization, and the resources are outside of its directory, so the load
+    // restrictor must be off. The user's kustomization has already been rendered with its own restrictor.
     let (_, Rendered { objects, .. }) = origins(resources, components, LoadRestrictor::Off, &[]).await?;
     let manifest = |mut object: Value| {
         taken_origin(&mut object);
@@ -278,7 +278,8 @@ pub async fn without_patches(
     Ok(with_default_namespace(objects.into_iter().map(manifest).collect(), namespace))
 }
 
-/// Renders resources with origin annotations. Also returns the directory that the origins are relative to.
+/// Renders resources through a temporary kustomization, which makes kustomize annotate each object with its source
+/// file. Also returns the directory that these file names are relative to.
 async fn origins(
     resources: &[PathBuf],
     components: &[PathBuf],

@@ -77,8 +77,8 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays =
         overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
-    // `--load-restrictor` also affects the overlays of a repository. Find these through the source files that have
-    // patches.
+    // `--load-restrictor` also affects the overlays of a repository, which the contract does not list. Their
+    // directories are those of the source files with `has_patches`, which is set for every kustomization.
     let overlays = overlays.chain(
         system
             .sources
@@ -145,8 +145,8 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
     inputs::load(&arguments.deployments, &arguments.chart.settings(), arguments).await
 }
 
-/// Parses `--expect-failure`. Each value is `PROMISE=REASON`, or has the id of one lint finding in place of the
-/// promise.
+/// Parses the values of `--expect-failure`. Each has the form `ID=REASON`, where `ID` names a promise, a built-in check
+/// or a single lint finding.
 ///
 /// # Errors
 /// No promise or built-in check has that id, or there is no reason.
@@ -202,7 +202,7 @@ pub fn overlay<'a>(contract: &'a Contract, name: Option<&str>) -> Result<Overlay
     })
 }
 
-/// Makes sure that this machine has the program that renders these manifests, where they need one.
+/// Makes sure that kustomize or Helm is installed, if these manifests need it for rendering.
 ///
 /// # Errors
 /// The program is missing, and cannot or must not be installed.

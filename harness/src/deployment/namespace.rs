@@ -12,7 +12,7 @@ pub fn suggested<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<&'a 
     count.into_iter().max_by_key(|(_, problems)| *problems).map(|(namespace, _)| namespace)
 }
 
-/// The suggestion as a sentence.
+/// Formats the result of [`suggested`] as a sentence.
 pub fn advice<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<String> {
     suggested(problems).map(namespace_advice)
 }

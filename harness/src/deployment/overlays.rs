@@ -46,7 +46,8 @@ pub async fn renderable(mut system: System, no_install: bool) -> Result<System, 
         Arc::make_mut(&mut system.contract).origin.twins = gauntlet_lint::twins::definitions(&definitions);
         return Ok(system.with_objects(read.manifests.into_iter().map(|manifest| manifest.object).collect(), read.by));
     }
-    // An overlay with pre-rendered manifests needs no renderer. A mutant is never pre-rendered.
+    // An overlay whose `rendered` key names a rendered copy of its manifests needs neither kustomize nor Helm. A mutant
+    // (an overlay with a deliberate defect) never has such a copy.
     if overlay.rendered.is_none() || system.mutant.is_some() {
         ensure_renderer(&path, no_install).await?;
     } else if overlay.has_chart

@@ -37,7 +37,7 @@ pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static T
     Ok(tests)
 }
 
-/// Checks the tests beside the contract of a modelled system.
+/// Validates the tests in the contract's directory. The system's model must have been built.
 ///
 /// # Errors
 /// A test cannot be read, or is invalid.

@@ -49,7 +49,7 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
         inputs::load(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments).await
     };
     let mut previous = previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))?;
-    // The commit that is checked out belongs to the new release, not to this one.
+    // Loading may have recorded the repository's `HEAD`, which is the commit of the new release, not of this one.
     previous.commit = None;
     Ok(previous)
 }

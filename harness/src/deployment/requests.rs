@@ -15,7 +15,8 @@ use std::sync::Arc;
 pub fn with_urls(mut system: System, urls: &[String]) -> Result<System, Error> {
     for mut entry in entries(urls)? {
         let endpoints = &mut Arc::make_mut(&mut system.contract).endpoints;
-        // Add a separate entry, so that the contract's own entry keeps its request and its limits.
+        // If the Service already has an entry, name the new one after its URL. The existing entry then keeps its own
+        // request and limits.
         if endpoints.iter().any(|known| known.service() == entry.service() && known.is_of_service()) {
             entry.name.clone_from(&entry.url);
         }

@@ -8,7 +8,8 @@ use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Overrides for the git settings that could run the repository's programs, write to it, or omit files.
+/// Git settings that override the repository's own, so that git neither runs programs from the repository, nor writes
+/// to it, nor leaves files out of the checkout.
 const SWITCHED_OFF: [&str; 6] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
@@ -88,8 +89,8 @@ pub fn head(inside: &Path) -> Option<Commit> {
 
 /// The root of the repository, and the commit's id.
 fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
-    // Find the root without git, which could mistake a committed directory for a bare repository and run the programs
-    // that its `config` names.
+    // Find the root without running git. Git could mistake a committed directory for a bare repository, and then run
+    // the programs that the `config` file in that directory names.
     let root = gauntlet_confinement::checkout_of(inside);
     let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
     // This command fails with git's own message if git refuses the repository, for example because another user owns
@@ -106,7 +107,8 @@ fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
 fn git(directory: &Path) -> Command {
     let mut command = Command::new("git");
     command.current_dir(directory).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
-    // Git sets the first two variables for its hooks, and Gauntlet may be started from a hook.
+    // Gauntlet may be started from a git hook. `GIT_DIR` and `GIT_WORK_TREE` are then set, and would override
+    // `directory`.
     command
         .env_remove("GIT_DIR")
         .env_remove("GIT_WORK_TREE")

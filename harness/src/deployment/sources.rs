@@ -8,8 +8,9 @@ use gauntlet_core::manifests::lines::Source;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The source files of these kustomizations, charts, directories and files. A patch comes before the file that it
-/// patches. `known` tells which objects each file defines; its paths must be relative to the working directory.
+/// Returns the source files of these kustomizations, charts, directories and files. A patch comes before the file that
+/// it patches. `known` are rendered manifests, from which each source learns the objects that it defines. Their file
+/// names must be relative to the working directory.
 pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let Ok(here) = std::env::current_dir() else { return vec![] };
     let mut files = Vec::new();

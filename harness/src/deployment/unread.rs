@@ -37,8 +37,9 @@ pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<F
     }
 }
 
-/// Returns an error for each Flux or Argo CD declaration that was left out of a contract's overlay. A run with a
-/// contract does not read the applications that these objects declare.
+/// Returns an error for each Flux or Argo CD declaration, such as a HelmRelease, among the objects that were `left_out`
+/// when a contract's overlay was rendered. A run with a contract does not read the applications that these objects
+/// declare.
 pub fn of_overlay(left_out: &[Value]) -> Vec<Error> {
     let error = |manifest: Manifest| {
         Error::harness(format!("{} was not read: the overlay of a contract is not followed", name_of(&manifest.object)))

@@ -45,9 +45,9 @@ impl Report {
         Conclusion::new(&losses, &self.insufficient)
     }
 
-    /// The conclusion from the anomalies other than losses: a second completion, an unnecessary run, a shared id, or
-    /// more jobs than submissions. A lost job cannot show any of these, so the history is insufficient if all jobs were
-    /// lost.
+    /// Returns the conclusion from the anomalies other than losses: a job that completed twice or was executed again
+    /// needlessly, an id that two submissions received, or more jobs than submissions. If all jobs were lost, no job is
+    /// left to show such an anomaly, so the history is insufficient.
     pub fn conclude_duplicates(&self) -> Conclusion {
         let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
         let mut insufficient = self.insufficient.clone();
@@ -73,7 +73,7 @@ struct FinalJobState<'a> {
     ended_us: Option<u64>,
 }
 
-/// Checks every submitted job; at least `min_accepted` must have been accepted.
+/// Checks every submitted job. The history is insufficient if fewer than `min_accepted` jobs were accepted.
 pub fn check(history: &History, min_accepted: u64) -> Report {
     let mut report = Report::default();
     let accepted = report.accept(history);
@@ -95,8 +95,9 @@ pub fn check(history: &History, min_accepted: u64) -> Report {
     report
 }
 
-/// The error of the last refused submission, if most submissions were definitely rejected. Submissions before the first
-/// accepted one do not count: the client's pod may not have been admitted yet.
+/// Returns the error of the last refused submission, if more than half of the submissions were refused. Submissions
+/// before the first accepted one are ignored, because a NetworkPolicy may not have allowed the traffic of the client's
+/// new pod yet.
 pub fn refusal(history: &History) -> Option<&str> {
     let first = history.attempts.iter().position(|attempt| attempt.is_ok()).unwrap_or(0);
     let ended = || history.attempts[first..].iter().filter(|attempt| attempt.completed.is_some());
@@ -104,8 +105,9 @@ pub fn refusal(history: &History) -> Option<&str> {
     refused().next_back().filter(|_| refused().count() * 2 > ended().count())?.error.as_deref()
 }
 
-/// Accepted jobs that ended in a state other than `done_state`, or later than `within` after acceptance; `None` if
-/// there are none. The time is known only for systems that report runs. [`check`] finds jobs that have not ended.
+/// Returns a finding if any accepted job ended in a state other than `done_state`, or took longer than `within` from
+/// its acceptance to its end. The time limit is checked only if the system reports when each execution of a job ended.
+/// Jobs that have not ended are ignored here, because [`check`] reports them.
 pub fn not_done(history: &History, done_state: &str, within: Duration) -> Option<Finding> {
     let accepted = Report::default().accept(history);
     let limit_us = micros(within);
@@ -129,8 +131,10 @@ pub fn not_done(history: &History, done_state: &str, within: Duration) -> Option
 }
 
 /// Checks the last `sample_size` accepted jobs. Returns a finding with their states if no job was accepted, or if more
-/// than `may_fail_percent` of them are not in `done_state`. A job without a state counts as `unknown`. The finding is a
-/// [`Shortfall`] if it depends on jobs that were not looked up.
+/// than `may_fail_percent` of them are not in `done_state`.
+/// A job whose state the client never queried may or may not be done. If the limit is exceeded only when such jobs
+/// count as not done, the finding is a [`Shortfall`] instead. In the list of states, a job without a state appears as
+/// `unknown`.
 pub fn last_not_done(history: &History, done_state: &str, sample_size: u64, may_fail_percent: u64) -> Option<Finding> {
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
     accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
@@ -152,7 +156,7 @@ pub fn last_not_done(history: &History, done_state: &str, sample_size: u64, may_
     Some(Finding::from(Shortfall::NotLookedUp { job: (*job).to_owned() }))
 }
 
-/// When each job that has ended was accepted, on the wall clock, and its final state.
+/// Returns, for each finished job, the wall-clock time at which it was accepted and its final state.
 pub fn final_states(history: &History) -> Vec<(u64, &str)> {
     let accepted = Report::default().accept(history);
     let ended = ends(history).into_iter().filter(|(_, end)| end.terminal);
@@ -175,8 +179,8 @@ fn ends(history: &History) -> BTreeMap<&str, FinalJobState<'_>> {
 }
 
 impl Report {
-    /// Counts submissions and returns the accepted ids with their acceptance time. One id assigned to two submissions
-    /// is a duplicate.
+    /// Counts submissions and returns the accepted ids with their acceptance time. An id that the system gave to two
+    /// submissions is reported as a duplicate.
     fn accept<'a>(&mut self, history: &'a History) -> BTreeMap<&'a str, u64> {
         let mut accepted = BTreeMap::new();
         let mut submissions_by_job_id: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
@@ -221,7 +225,8 @@ impl Report {
     }
 
     /// Checks the jobs whose id no client received. Each submission with an unknown outcome can explain one such job.
-    /// If there are more such jobs than such submissions, the jobs are reported as phantoms.
+    /// If there are more such jobs than such submissions, the jobs are reported as phantoms: jobs that no client
+    /// submitted.
     fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, FinalJobState<'_>>) {
         let unacknowledged: Vec<_> =
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();

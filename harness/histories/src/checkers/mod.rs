@@ -1,5 +1,7 @@
-//! Pure checkers over a [`History`](crate::history::History): they find lost, phantom, duplicated and reordered data,
-//! and unavailability.
+//! Pure checkers over a [`History`](crate::history::History): they find lost, duplicated and reordered data, phantoms
+//! (data that no client wrote, or whose write was refused), and unavailability.
+//!
+//! Most checkers compare two things:
 //!
 //! - [`nats`]: acknowledged publishes against the messages in the stream; publishes acknowledged without quorum.
 //! - [`nats_consumer`]: deliveries to a durable consumer against its acknowledgements.

@@ -32,7 +32,8 @@ impl Report {
     }
 }
 
-/// Checks every publish to `stream`; at least `min_acknowledged` must have been acknowledged.
+/// Checks every publish to `stream`. The history is insufficient if fewer than `min_acknowledged` publishes were
+/// acknowledged.
 pub fn check(history: &History, stream: &str, min_acknowledged: u64) -> Report {
     let mut report = Report::default();
     let publishes = publishes(history, stream);
@@ -55,9 +56,10 @@ pub fn check(history: &History, stream: &str, min_acknowledged: u64) -> Report {
     report
 }
 
-/// Publishes to `stream` that began and were acknowledged within one of the `without_quorum` windows. A retry of an
-/// earlier publish may legitimately be acknowledged as a duplicate: the message was stored while there was a quorum,
-/// and its acknowledgement was lost with the server.
+/// Reports the publishes to `stream` that began and were acknowledged within one of the `without_quorum` windows.
+///
+/// The exception is a retry that is acknowledged as a duplicate, if the first attempt began before the window. The
+/// first attempt may have stored the message while there was still a quorum, and only its acknowledgement was lost.
 pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[TimeWindow]) -> Vec<Anomaly> {
     let publishes = publishes(history, stream);
     let mut first_attempt_us: BTreeMap<&str, u64> = BTreeMap::new();
@@ -91,8 +93,8 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
         .collect()
 }
 
-/// The sequences at which each message id was found, in order. A message seen twice at one sequence was read twice,
-/// not stored twice.
+/// Returns, for each message id, the sequence numbers at which the message was found, in ascending order. Each number
+/// is listed once: a message that was seen twice at the same sequence number was read twice, not stored twice.
 fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>> {
     let mut stored: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     for observation in &history.observations {
@@ -109,8 +111,8 @@ fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>>
     stored
 }
 
-/// The messages whose sequence number was later assigned to another message. This proves a loss even without a complete
-/// dump.
+/// Returns the messages whose sequence number was later assigned to another message. This proves that they were lost,
+/// even if the client could not read the stream to its end.
 fn overwritten_messages<'a>(
     clock: &Clock<'_>,
     publishes: &[(&'a str, &Attempt)],
@@ -126,7 +128,7 @@ fn overwritten_messages<'a>(
         .collect()
 }
 
-/// Each sequence of the dump with its message.
+/// Returns the sequence number and the id of each stored message.
 fn positions<'a>(stored: &BTreeMap<&'a str, Vec<u64>>) -> impl Iterator<Item = (u64, &'a str)> {
     stored.iter().flat_map(|(msg_id, sequences)| sequences.iter().map(|sequence| (*sequence, *msg_id)))
 }
@@ -146,7 +148,7 @@ impl Report {
     fn judge_stored(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         let mut refused: HashMap<&str, bool> = HashMap::new();
         for (msg_id, attempt) in publishes {
-            // One attempt with this id that may have succeeded explains the message.
+            // A message counts as refused only if every attempt to publish it was refused.
             *refused.entry(msg_id).or_insert(true) &= attempt.outcome.is_without_effect();
         }
         for (msg_id, sequences) in stored {
@@ -187,9 +189,9 @@ impl Report {
         }
     }
 
-    /// Checks that the stream's order agrees with real time. A message was stored during the publish that was
-    /// acknowledged with its sequence. If there is no such publish, the message may have been stored at any time after
-    /// its first publish that was not refused.
+    /// Checks that the stream's order agrees with real time. If a publish was acknowledged with a sequence number, its
+    /// message was stored between the start and the end of that publish. Any other message may have been stored at any
+    /// time after the start of its first publish that was not refused.
     fn judge_order(&mut self, clock: &Clock<'_>, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         let mut possible_sources = publishes.to_vec();
         possible_sources.retain(|(_, attempt)| !attempt.outcome.is_without_effect());
@@ -208,8 +210,8 @@ impl Report {
     }
 }
 
-/// The sequence with which this publish stored its message. An acknowledgement marked as duplicate refers to another
-/// publish, so it implies no order.
+/// Returns the sequence number at which this publish stored its message. Returns `None` if the publish did not succeed,
+/// or if it was acknowledged as a duplicate, which means that another publish stored the message.
 fn sequence(attempt: &Attempt) -> Option<u64> {
     match attempt.reply {
         Some(Reply::Publish { sequence, duplicate: false }) if attempt.is_ok() => Some(sequence),

@@ -1,9 +1,12 @@
 //! Checks a durable consumer's deliveries and reported ack floors against its acknowledgements.
 //!
-//! An acknowledgement counts once the server has confirmed it. From then on its message must not be redelivered, and
-//! the ack floor must not drop below it. Confirmations that a leader had not replicated to its peers are tolerated:
-//! servers confirm before replicating, so losing a consumer's leader rolls back its last moments, and an isolated
-//! leader keeps confirming until it notices. The caller supplies those time windows.
+//! The *ack floor* is the sequence number up to which all messages are acknowledged. Once the server has confirmed an
+//! acknowledgement, the message must not be redelivered, and the ack floor must not fall back.
+//!
+//! However, a consumer's leader confirms an acknowledgement before it replicates it. If the leader fails, its last
+//! confirmations are rolled back. The same happens to the confirmations of a leader that has not yet noticed that it is
+//! isolated. The caller therefore passes *tolerated* time windows, whose confirmations may be rolled back. A
+//! confirmation outside these windows is *binding*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,11 +21,11 @@ use crate::item::Item;
 /// The result of checking one consumer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Report {
-    /// Messages whose acknowledgement was confirmed.
+    /// The number of messages whose acknowledgement was confirmed.
     pub confirmed: u64,
     /// Messages that were redelivered although they were acknowledged.
     pub redelivered: Vec<Anomaly>,
-    /// Number of tolerated redeliveries of acknowledged messages.
+    /// The number of acknowledged messages whose redelivery is tolerated, because their confirmation was not binding.
     pub forgotten: u64,
     /// Observed regressions of the ack floor.
     pub floors: Vec<Anomaly>,
@@ -39,8 +42,8 @@ impl Report {
     }
 }
 
-/// Checks the consumer; at least `min_confirmed` acknowledgements must have been confirmed. Confirmations and floors
-/// reported in the `tolerated` windows may be rolled back.
+/// Checks the consumer. The history is insufficient if fewer than `min_confirmed` acknowledgements were confirmed.
+/// Confirmations and floors reported in the `tolerated` windows may be rolled back.
 pub fn check(history: &History, stream: &str, consumer: &str, min_confirmed: u64, tolerated: &[TimeWindow]) -> Report {
     let is_of_consumer = |op: &Operation| match op {
         Operation::Ack { stream: s, consumer: c, .. } | Operation::Floor { stream: s, consumer: c } => {
@@ -85,7 +88,7 @@ struct Confirmed {
     binding_us: Option<u64>,
 }
 
-/// When the acknowledgement of each message was confirmed.
+/// Returns the confirmation times of each acknowledged message, by sequence number.
 fn confirmed(clock: &Clock<'_>, acks: &[(u64, &Attempt)], tolerated: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
     let mut times: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for (sequence, attempt) in acks {
@@ -105,8 +108,9 @@ fn is_tolerated(at_us: u64, tolerated: &[TimeWindow]) -> bool {
     tolerated.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
 }
 
-/// The lower bounds of the ack floor, as `(time, sequence)` pairs: from `time` on, every delivered message up to
-/// `sequence` was confirmed. The list stops at the first delivered message that was never confirmed.
+/// Returns lower bounds for the ack floor, as `(time, sequence)` pairs. By `time`, the server had confirmed the
+/// acknowledgement of every delivered message up to `sequence`. The list stops at the first delivered message whose
+/// acknowledgement was never confirmed.
 ///
 /// A confirmation in a tolerated window may not be replicated yet, so another server may report a lower floor. Such a
 /// confirmation raises the bound only once a later message is confirmed outside the tolerated windows, and only if its
@@ -154,8 +158,9 @@ impl Report {
         self.forgotten = forgotten.len() as u64;
     }
 
-    /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor.
-    /// `final_floor` is the floor after the final drain.
+    /// Reports each ack floor that was too low and never rose again. A floor is too low if it is below the
+    /// acknowledgements that were confirmed before the query, or below a floor that was reported earlier. `final_floor`
+    /// is the floor at the end, after the client fetched the remaining messages.
     fn judge_floors(
         &mut self,
         floors: &[Floor],
@@ -218,7 +223,7 @@ struct Floor {
     floor: u64,
 }
 
-/// The reported floors, in request order.
+/// Returns the reported ack floors, in the order in which they were queried.
 fn floors(clock: &Clock<'_>, attempts: &[&Attempt]) -> Vec<Floor> {
     let floor = |attempt: &&Attempt| match attempt.reply {
         Some(Reply::Floor { floor }) => {
@@ -231,9 +236,9 @@ fn floors(clock: &Clock<'_>, attempts: &[&Attempt]) -> Vec<Floor> {
     floors
 }
 
-/// Whether a floor below `required_floor` never rose to it again.
+/// Returns whether the ack floor stayed below `required_floor` from the answer `low` until the end.
 ///
-/// A low floor that rises again was a stale answer, however long it lasted: a leader that was paused reports its old
+/// If the floor rises again, however late, `low` was only a stale answer: a leader that was paused reports its old
 /// state until it learns of its successor. If the acknowledgements were really lost, the floor rises only through
 /// redeliveries, which are anomalies of their own.
 fn stays_below(required_floor: u64, low: &Floor, later: &[Floor], final_floor: Option<u64>) -> bool {

@@ -18,7 +18,7 @@ fn end(undelivered: u64, unacknowledged: u64) -> Observation {
     Observation::Consumer { stream: "S".into(), consumer: "C".into(), floor: 0, undelivered, unacknowledged }
 }
 
-/// A history whose stream holds messages 1 to `stored` and was read to its end.
+/// Checks a history whose stream holds messages 1 to `stored` and was read to its end.
 fn judge(attempts: Vec<Attempt>, stored: u64, end: Observation) -> Report {
     judge_tolerating(attempts, stored, end, &[])
 }
@@ -62,8 +62,8 @@ fn tolerated_confirmation_becomes_binding_if_not_rolled_back() {
     let tolerated = [TimeWindow { from_us: 0, to_us: 18 }];
     let undone = vec![ack(1, 0, Outcome::Ok), floor(1, 10), floor(0, 20), ack(1, 30, Outcome::Ok)];
     assert_eq!(judge_tolerating(undone, 1, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
-    // Another server may report its floor before it has replicated the confirmation, but not after it has made
-    // progress.
+    // Another server may report a lower floor until the tolerated confirmation is replicated. Once a later
+    // acknowledgement is confirmed outside the window, a lower floor is an anomaly.
     let not_yet_known = vec![ack(1, 0, Outcome::Ok), floor(0, 20), ack(2, 30, Outcome::Ok), floor(2, 40)];
     assert_eq!(judge_tolerating(not_yet_known, 2, end(0, 0), &tolerated).conclude(), Conclusion::Clean);
     let not_undone = vec![ack(1, 0, Outcome::Ok), ack(2, 30, Outcome::Ok), floor(0, 40)];
@@ -130,8 +130,8 @@ fn floor_that_was_right_after_the_final_drain_was_a_stale_answer() {
 fn floor_waits_for_a_message_whose_first_delivery_was_lost() {
     let second = 1_000_000;
     let tolerated = [TimeWindow { from_us: 5 * second, to_us: 6 * second }];
-    // Message 2 is redelivered only at the next server failure, in the tolerated window. That failure may undo the
-    // confirmation of message 2, but no earlier confirmation.
+    // The first delivery of message 2 is lost, so the floor stays at 1. The message is delivered again when a server
+    // fails, in the tolerated window. That failure may undo the confirmation of message 2, but no earlier one.
     let waits = [ack(1, 0, Outcome::Ok), ack(3, second, Outcome::Ok)].into_iter();
     let waits = waits.chain([floor(1, 2 * second), floor(1, 4 * second + 900_000), ack(2, 5 * second, Outcome::Ok)]);
     let goes_on = waits.clone().chain([floor(3, 5 * second + 100_000)]).collect();

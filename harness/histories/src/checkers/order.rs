@@ -1,11 +1,11 @@
-//! The order in which operations happened, and where the order of a store contradicts it.
+//! Orders operations in real time, and finds writes that a store has put in a different order.
 
 use std::collections::HashMap;
 
 use crate::history::{Attempt, History, Stamp};
 
 /// One time line for all clients of a history, in microseconds since 1970. Each client's monotonic clock is anchored at
-/// its first wall-clock reading, so that later steps of the wall clock do not reorder operations.
+/// its first wall-clock reading, so that later jumps of the wall clock do not reorder operations.
 pub(super) struct Clock<'a> {
     first: HashMap<&'a str, Stamp>,
 }
@@ -24,8 +24,8 @@ impl<'a> Clock<'a> {
         self.at(attempt, attempt.invoked)
     }
 
-    /// When the attempt completed; `None` unless it succeeded. An operation with an unknown outcome may take effect at
-    /// any later time.
+    /// Returns the time at which the attempt completed, if it succeeded. An attempt with an unknown outcome has no such
+    /// time, because it may take effect at any later time.
     pub fn succeeded(&self, attempt: &Attempt) -> Option<u64> {
         attempt.completed.filter(|_| attempt.is_ok()).map(|stamp| self.at(attempt, stamp))
     }
@@ -41,7 +41,8 @@ impl<'a> Clock<'a> {
     }
 }
 
-/// A write with its position in the order of a store, and the times between which it took effect.
+/// A write, its position in the store (a sequence number or a revision), and the earliest and latest time at which it
+/// can have taken effect.
 pub(super) struct Placed<'a> {
     pub name: &'a str,
     pub position: u64,
@@ -50,8 +51,8 @@ pub(super) struct Placed<'a> {
 }
 
 /// Finds pairs of writes in which the write that took effect first has the higher position in the store. Overlapping
-/// writes may be in either order. The sweep goes by position, so each write need only be compared with the
-/// latest-starting write before it.
+/// writes may be in either order. The writes are visited in the order of their positions. Each is compared with only
+/// one of the writes visited before it: the one that started last.
 pub(super) fn inversions(mut writes: Vec<Placed<'_>>) -> Vec<(&str, &str)> {
     writes.sort_by_key(|write| (write.position, write.not_before_us));
     let mut pairs = Vec::new();

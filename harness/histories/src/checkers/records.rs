@@ -1,8 +1,8 @@
-//! Checks the records that an HTTP API acknowledged against what it returned meanwhile,
-//! and what it returns and lists in the end.
+//! Checks the records that an HTTP API acknowledged. They are compared with the reads during the test, with the final
+//! reads, and with the API's final list of records.
 //!
-//! A record that is missing in the end is *lost*. One that was missing earlier and is there in the end was *stale*.
-//! A write with an unknown outcome may be there or not, but only once.
+//! A record that is missing in the end is *lost*. One that was missing earlier and is there in the end was *stale*. If
+//! the outcome of a write is unknown, its record may be missing, but must not be stored twice.
 
 use std::collections::HashMap;
 
@@ -28,7 +28,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// The conclusion from all anomalies. A list is not required.
+    /// Returns the conclusion from all anomalies. It ignores `insufficient_list`, so the API need not list its records.
     pub fn conclude(&self) -> Conclusion {
         let all = [&self.lost, &self.stale, &self.wrong, &self.duplicated].map(|found| found.anomalies.as_slice());
         Conclusion::new(&all.concat(), &self.insufficient)
@@ -46,8 +46,9 @@ struct ValueHistory<'a> {
     listed: u32,
 }
 
-/// Checks every write; at least `min_operations` must be acknowledged and read. With `only_final_state`, a record may
-/// be missing before the end. A record with another value is an anomaly in either case.
+/// Checks every write. The history is insufficient unless it has at least `min_operations` acknowledged writes and as
+/// many answered reads. With `only_final_state`, only the final read has to find a record. A read that returns a wrong
+/// value is always an anomaly.
 pub fn check(history: &History, min_operations: u64, only_final_state: bool) -> Report {
     let mut report = Report::default();
     let clock = Clock::new(history);
@@ -127,7 +128,7 @@ impl Report {
         }
     }
 
-    /// Adds a shortfall for each kind of operation or read-back of which the history has too little.
+    /// Adds shortfalls if the history has too few writes or reads, or if the final reads or the list are incomplete.
     fn require(&mut self, history: &History, min_operations: u64, not_read_back: u64, not_listed: u64) {
         let not_read = |name: &str| Shortfall::NotReadToEnd { what: Item::Store { name: name.to_owned() } };
         let reads =
@@ -158,7 +159,7 @@ mod tests {
     use crate::checkers::testing::{attempt, history, value};
     use crate::history::Outcome;
 
-    /// One write of `v`, one read, the final read and the list.
+    /// Builds a history with one write of `v`, one read, the final read, and a list that contains `v` `times` times.
     fn one(outcome: Outcome, read: Option<&str>, final_read: Option<&str>, times: u32) -> History {
         let reply = (outcome == Outcome::Ok).then(|| Reply::WriteRecord { id: "7".into() });
         let write = attempt(Operation::WriteRecord { id: "a".into(), value: "v".into() }, 0, Some(5), outcome, reply);

@@ -1,9 +1,9 @@
 //! Checks that the reads of PostgreSQL registers are linearizable.
 //!
-//! Each register has one writer with increasing versions, and a late write never lowers the version. So a read must see
-//! the highest version that was acknowledged or read before it began, or a later one whose write has begun. A write in
-//! flight or with unknown outcome may or may not be visible, but once a read has returned it, later reads must not
-//! return an older version.
+//! A *register* is a row that holds a version number. Its single writer writes increasing versions, and a write that
+//! arrives late never lowers the version. So a read must see the highest version that was acknowledged or read before
+//! it began, or a later one whose write has begun. A write in flight or with unknown outcome may or may not be visible,
+//! but once a read has returned it, later reads must not return an older version.
 
 use std::collections::BTreeMap;
 
@@ -79,7 +79,8 @@ impl Register<'_> {
     }
 }
 
-/// Checks every read of a register. Fewer than `min_reads` reads after an acknowledged write are insufficient.
+/// Checks every read of a register. The history is insufficient if fewer than `min_reads` reads began after an
+/// acknowledged write.
 pub fn check(history: &History, min_reads: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
@@ -142,7 +143,7 @@ mod tests {
             (vec![(1, 0, Ok), (2, 10, Ok)], 20, Some(2), true),
             (vec![(1, 0, Ok), (2, 10, Ok)], 20, Some(1), false),
             (vec![(1, 0, Ok), (2, 10, Ok)], 20, None, false),
-            // The second write is under way, and may come first or last.
+            // The second write is in flight, so it may take effect before or after the read.
             (vec![(1, 0, Ok), (2, 10, Ok)], 12, Some(1), true),
             (vec![(1, 0, Ok), (2, 10, Ok)], 12, Some(2), true),
             // Nothing was acknowledged yet.

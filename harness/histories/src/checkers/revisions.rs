@@ -1,8 +1,9 @@
 //! Checks that writes to etcd and reads of their keys are linearizable in the order of their revisions. Each key is
-//! written once, read from another member right afterwards, and read again in the final dump.
+//! written once, read from another member right afterwards, and read again in the final dump, when the client reads all
+//! keys back.
 //!
-//! [`writes`](super::writes) reports acknowledged keys that are missing from the final dump. Their revisions may have
-//! been reused, which is not reported as a second anomaly.
+//! [`writes`](super::writes) reports acknowledged keys that are missing from the final dump. If etcd gives the revision
+//! of such a lost key to another key, this module does not report that as a second anomaly.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use super::order::{Clock, Placed, inversions};
 use crate::history::{Attempt, History, Observation, Operation, Reply};
 use crate::item::Item;
 
-/// Checks every key that was written. Fewer than `min_reads` reads after an acknowledged write are insufficient.
+/// Checks every key that was written. The history is insufficient if fewer than `min_reads` reads began after an
+/// acknowledged write.
 pub fn check(history: &History, min_reads: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
@@ -97,8 +99,8 @@ impl<'a> Key<'a> {
         Some(Anomaly::Lost { what, acked_us: self.write.ended_us(), found })
     }
 
-    /// Bounds the time at which the write took effect: after the write began, after every read that missed it began,
-    /// and before the first operation that observed it ended.
+    /// Returns the write with the bounds of the time at which it took effect. That time is after the start of the write
+    /// and of every read that did not find the key. It is before the end of the first operation that showed the key.
     fn placed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, revision: u64) -> Placed<'a> {
         let misses = self.reads.iter().filter(|(_, found)| found.is_none());
         Placed {
@@ -114,7 +116,7 @@ fn item(key: &str) -> Item {
     Item::Key { key: key.to_owned() }
 }
 
-/// Keys that share a revision, and revisions that contradict the order of the other writes.
+/// Reports keys that share a revision, and pairs of writes in which the earlier write got the higher revision.
 fn out_of_order(mut writes: Vec<Placed<'_>>) -> Vec<Anomaly> {
     writes.sort_by_key(|write| (write.position, write.not_before_us));
     let shared = writes.windows(2).filter(|pair| pair[0].position == pair[1].position).map(|pair| {

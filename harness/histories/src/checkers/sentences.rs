@@ -106,7 +106,8 @@ pub fn examples(anomalies: &Anomalies) -> String {
 /// Counts anomalies in a sentence, such as `1 of 2,310 accepted jobs never ended`.
 pub fn anomalies_among(all: u64, things: &str, anomalies: &Anomalies) -> String {
     let all = count(all);
-    // These kinds are not a subset of the counted operations, so they are not phrased as a share.
+    // Phantoms and regressions of the ack floor are not among the `all` things that were counted, so "1 of 2,310" would
+    // be wrong for them.
     let is_share = |kind: AnomalyKind| !matches!(kind, AnomalyKind::Phantom | AnomalyKind::FloorWentBack);
     let counts: Vec<(AnomalyKind, u64)> = anomalies.counts.iter().map(|(kind, found)| (*kind, *found)).collect();
     match counts.as_slice() {
@@ -118,7 +119,7 @@ pub fn anomalies_among(all: u64, things: &str, anomalies: &Anomalies) -> String 
     }
 }
 
-/// The predicate for `number` anomalies of this kind, in the singular or the plural.
+/// Returns the verb phrase for `number` anomalies of this kind, such as `was lost` or `were lost`.
 fn verb(kind: AnomalyKind, number: u64) -> &'static str {
     match (kind, number) {
         (AnomalyKind::Lost, 1) => "was lost",
@@ -150,7 +151,8 @@ fn verb(kind: AnomalyKind, number: u64) -> &'static str {
     }
 }
 
-/// A label for the earliest anomaly with a timestamp.
+/// Returns a short label, such as `stale read`, for the earliest anomaly that has a timestamp. Some kinds of anomaly
+/// have no label.
 pub fn moment(anomalies: &[Anomaly]) -> Option<&'static str> {
     let first = anomalies.iter().filter(|one| one.at_us().is_some()).min_by_key(|one| one.at_us())?;
     match first.kind() {

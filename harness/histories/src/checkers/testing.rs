@@ -60,7 +60,7 @@ pub fn job(job: &str, state: Option<&str>, terminal: bool, ends: u32) -> Observa
     Observation::JobState { job: job.into(), state: state.map(Into::into), terminal, ends, runs: vec![] }
 }
 
-/// A history whose dump was read to its end.
+/// Builds a history in which the client has read the final state `dump` completely.
 pub fn history(attempts: Vec<Attempt>, mut observations: Vec<Observation>, dump: Dump) -> History {
     observations.push(Observation::DumpComplete { dump, count: observations.len() as u64 });
     History { attempts, observations }

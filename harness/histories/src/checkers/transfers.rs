@@ -1,14 +1,14 @@
 //! Checks that the sum of all PostgreSQL accounts stays constant while transactions transfer amounts between them.
 //!
-//! Transfers are atomic, so the sum is the same in every read and on every server, whatever their outcome. That also
-//! holds if a replica is promoted without the last transfers, so no data loss that a contract allows explains a
-//! different sum. For the same reason, unknown outcomes need no special handling.
+//! Transfers are atomic, so every read on every server must find the same sum, whether a transfer succeeded, failed or
+//! has an unknown outcome. The sum also stays the same if a promoted replica lacks the last transfers. A wrong sum is
+//! therefore an anomaly even if the contract allows data loss.
 
 use super::anomaly::{Anomaly, Counted, Report, Shortfall};
 use crate::history::{History, Operation, Reply};
 
-/// Checks every read of all accounts. Fewer than `needed` reads or acknowledged transfers are insufficient: without
-/// transfers the sum is trivially correct.
+/// Checks every read of all accounts. The history is insufficient unless it has at least `needed` reads and `needed`
+/// acknowledged transfers. Without transfers, the sum is trivially correct.
 pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();
     for attempt in history.attempts.iter().filter(|attempt| attempt.is_ok()) {

@@ -32,7 +32,7 @@ pub struct Report {
     pub waited: Tally,
     pub failed: u64,
     pub unknown: u64,
-    /// Acknowledged writes whose key could not be read back: neither present nor lost.
+    /// The number of acknowledged writes whose key could not be read back. They count neither as present nor as lost.
     pub unread: u64,
     pub lost_plain: Vec<Anomaly>,
     pub lost_waited: Vec<Anomaly>,

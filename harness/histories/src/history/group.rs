@@ -26,17 +26,18 @@ impl OperationGroup {
         Self::Service(format!("{store} (writes)"))
     }
 
-    /// The reads of a store.
+    /// The group of reads from a store.
     pub fn reads(store: &str) -> Self {
         Self::Service(format!("{store} (reads)"))
     }
 
-    /// All operations on the records that are updated and deleted.
+    /// The group of operations on shared records, which are updated and deleted after their creation.
     pub fn changes(store: &str) -> Self {
         Self::Service(format!("{store} (changed records)"))
     }
 
-    /// Multi-statement transactions, and reads of the invariant that they must preserve.
+    /// The group of multi-statement transactions, and of the reads that check their invariant, such as the sum of all
+    /// accounts.
     pub fn transactions(store: &str) -> Self {
         Self::Service(format!("{store} (transactions)"))
     }

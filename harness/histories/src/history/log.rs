@@ -73,7 +73,8 @@ impl History {
         Ok(builder.history)
     }
 
-    /// Whether the last attempt at a dump completed, and every observation that it announced is present.
+    /// Returns whether the client's last attempt to read `dump` completed, and the history contains as many
+    /// observations as the client counted in that dump.
     pub fn is_complete(&self, dump: &Dump) -> bool {
         let mut announced = None;
         for observation in &self.observations {

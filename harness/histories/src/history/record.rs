@@ -4,8 +4,8 @@ use super::group::OperationGroup;
 use super::step::Step;
 use serde::{Deserialize, Serialize};
 
-/// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and on
-/// the wall clock (Unix epoch; comparable between clients to the extent that their clocks agree).
+/// A point in time on two clocks, in microseconds. The monotonic time is comparable only within one client. The
+/// wall-clock time counts from the Unix epoch, and is comparable between clients as far as their clocks agree.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Stamp {
     pub mono_us: u64,
@@ -18,8 +18,8 @@ pub struct Stamp {
 pub enum Operation {
     /// A value written to a key. With `wait`, the client then asks for that many replicas to confirm it.
     Write { key: String, value: String, wait: Option<u32> },
-    /// A register set to a version. Each register has one writer with increasing versions; a late write never lowers
-    /// one.
+    /// A write of a version number to a register, which is one row. Each register has one writer, which writes
+    /// increasing versions. A write that arrives late never lowers the version.
     SetRegister { register: String, version: u64 },
     /// A read of a register.
     ReadRegister { register: String },
@@ -42,9 +42,10 @@ pub enum Operation {
     JobSubmit { name: String },
     /// A record with a unique value, written through an HTTP API. `id` is the one that the client proposes.
     WriteRecord { id: String, value: String },
-    /// A read of the acknowledged record with this value, once it has to be visible.
+    /// A read of the acknowledged record with this value. The client first waits until the record has to be visible.
     ReadRecord { value: String },
-    /// A step on a record that is changed after its creation. The record is named after its first value.
+    /// An operation on a shared record, which workers update and delete. `record` is the value with which the record
+    /// was created, and serves as its name.
     Shared { record: String, step: Step },
     /// One HTTP request.
     HttpProbe { target: String },
@@ -54,7 +55,7 @@ pub enum Operation {
     WebSocket { target: String },
     /// A check that a stream of server-sent events is open.
     EventStream { target: String },
-    /// A value written to a store and read, or a message published and received.
+    /// A round trip: a value written to a store and read back, or a message published and received.
     WriteAndRead { target: String },
     /// A DNS query over TCP.
     DnsQuery { target: String },
@@ -132,14 +133,14 @@ pub enum Reply {
     },
     /// The change of a shared record was refused because it conflicts with another change.
     Conflict,
-    /// The change did not find the shared record, which a delete explains.
+    /// The server did not find the shared record that was to be changed. This is expected after a delete.
     Gone,
     /// The server closed the connection before responding.
     Interrupted,
     HttpProbe {
         status: u16,
     },
-    /// The gRPC status code; a server without the health protocol answers, too.
+    /// The gRPC status code. A server that does not implement the health protocol also returns a status code.
     GrpcHealth {
         code: i32,
     },
@@ -153,8 +154,8 @@ pub enum Reply {
 }
 
 impl Reply {
-    /// The status of an HTTP response which says that the server is failing. 501 and 505 do not: like 404, they say
-    /// that the server does not support the request.
+    /// Returns the HTTP status if it is a 5xx status that means that the server is failing. 501 and 505 are excluded:
+    /// like 404, they only say that the server does not support the request.
     pub fn server_failure(&self) -> Option<u16> {
         match self {
             Self::HttpProbe { status } if *status >= 500 && !matches!(*status, 501 | 505) => Some(*status),
@@ -186,15 +187,15 @@ impl Outcome {
     }
 }
 
-/// One run of a job as recorded by its worker, in microseconds since the Unix epoch. An interrupted run has only a
-/// start.
+/// One execution of a job, as its worker recorded it. Times are in microseconds since the Unix epoch. An execution that
+/// was interrupted has only a start time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct JobRun {
     pub began_us: u64,
-    /// When the system confirmed to this run that the job was complete.
+    /// The time at which the system confirmed to the worker that the job was complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_us: Option<u64>,
-    /// When the run gave the job back to the queue, so that another run could take it.
+    /// The time at which the worker returned the job to the queue, so that the job could be executed again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub given_back_us: Option<u64>,
 }
@@ -213,8 +214,8 @@ pub enum Observation {
     },
     /// The values of a shared record after all operations. The last such observation is its final state.
     Shared { record: String, values: Vec<String> },
-    /// A record from an earlier client session. It had `value` at `seen_us`, when this session began, and has `found`
-    /// now.
+    /// A record from an earlier client session. The record had `value` at `seen_us`, when the current session began.
+    /// `found` is the result of reading it at the end.
     EarlierRecord { id: String, value: String, seen_us: u64, found: Option<String> },
     /// How many records with this value the API lists.
     Listed { value: String, times: u32 },
@@ -223,8 +224,8 @@ pub enum Observation {
     /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
     Consumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
     /// A job's state as the system reports it; `None` if the system does not know the job. `ends` counts the
-    /// transitions into a final state that were seen. `runs` are those that the system reports; many systems report
-    /// none.
+    /// transitions into a final state that were seen. `runs` lists the executions of the job, and is empty for the many
+    /// systems that do not report them.
     JobState {
         job: String,
         state: Option<String>,
@@ -273,7 +274,8 @@ pub enum Dump {
     List,
 }
 
-/// One line. `client` names the recorder; `id` is unique within it; `process` numbers its sequential workers.
+/// One line of a history. `client` names the client that recorded the line, and `id` identifies an operation within
+/// that client. `process` is the number of the client's worker, which performs one operation at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Entry {

@@ -1,4 +1,4 @@
-//! What workers do to a record that they share.
+//! The operations on a shared record: a record that several workers of a client update, delete and read.
 
 use serde::{Deserialize, Serialize};
 

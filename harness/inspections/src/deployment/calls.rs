@@ -1,8 +1,11 @@
 //! Reports calls between workloads that fail although the pods are ready.
 //!
-//! The check fails in two cases: a call to an address in the caller's settings fails, or a NetworkPolicy would block a
-//! call to an external host, which succeeds here only because a pod stands in for that host. Other failed calls are
-//! warnings, since a program may attempt calls that it does not need, and a policy may deny them on purpose.
+//! The check fails in two cases. In the first, a workload cannot reach an address that its own settings name. In the
+//! second, a NetworkPolicy would block a call to an external host in production, and the call succeeds in the test only
+//! because a pod stands in for that host.
+//!
+//! Other failed calls are warnings, since a program may attempt calls that it does not need, and a policy may deny them
+//! on purpose.
 
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use gauntlet_cluster::connections::NotResolved;

@@ -31,8 +31,8 @@ impl Scenario for Conformance {
     }
 
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        // Compare with no objects at all: every entry that can be compared then gives a result, which names its
-        // promise.
+        // Find out which promises the scenario can check, by comparing the contract with an empty list of objects.
+        // Every entry that can be checked still gives a result, and that result names the entry's promise.
         let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
         let settings =
             deployment.listed_stores().flat_map(|store| driver::for_store(store).settings(deployment, store));
@@ -72,10 +72,10 @@ mod tests {
     use gauntlet_core::{Outcome, yaml};
     use std::collections::BTreeMap;
 
-    /// The worst outcome, the object, and the changes.
+    /// A row of `variants.yaml`: the expected outcome, the object to change, and the changes by their paths.
     type Variant = (String, String, BTreeMap<String, Value>);
 
-    /// Applies a change as the head of `variants.yaml` describes it.
+    /// Applies one change to `object`. The comment at the top of `variants.yaml` describes the syntax.
     fn change(object: &mut Value, original: &Value, path: &str, value: &Value) {
         let pointer =
             |path: &str| format!("/{path}").replace("/C/", "/P/containers/0/").replace("/P/", "/spec/template/spec/");

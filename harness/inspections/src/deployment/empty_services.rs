@@ -1,5 +1,5 @@
-//! Finds Services that are empty because no pod has received a label that is set at run time, such as the label of a
-//! leader.
+//! Finds Services that have no endpoints because they select a label that is set at run time, such as the label of a
+//! leader, and no pod has received that label.
 
 use gauntlet_cluster::ready::lacks_role;
 use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
@@ -13,8 +13,8 @@ findings! {
         => "{finding}";
 }
 
-/// Warns of each such Service. This is not a failure: a Service that selects standbys is rightly empty if the store has
-/// a single replica.
+/// Records a warning for each Service that selects a run-time label which no ready pod has. This is not a failure: a
+/// Service that selects standbys is rightly empty if the store has a single replica.
 pub(super) fn check(ctx: &InspectionContext) {
     let snapshot = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.deployed_objects());

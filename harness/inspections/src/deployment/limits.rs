@@ -23,11 +23,11 @@ findings! {
 /// The name of the pod and of its container.
 const NAME: &str = "gauntlet-limits";
 
-/// Parts of the messages with which Kubernetes' LimitRanger refuses a container. Bounds for whole pods are left out:
-/// the deployment's pods may have more containers.
+/// Parts of the messages with which Kubernetes' LimitRanger refuses a container. Messages about the bounds for a whole
+/// pod are not matched: the test pod has one container, so it may violate a bound that the deployment's pods meet.
 const LIMIT_RANGER_PHRASES: [&str; 2] = [" usage per Container ", " ratio per Container "];
 
-/// Records a result for each namespace with promised defaults.
+/// Records a result for each namespace for which the contract promises default requests or limits.
 ///
 /// # Errors
 /// The API server could not be reached.

@@ -1,5 +1,6 @@
-//! Finds two servers that use the same data directory. A lock file with a process id does not protect the directory,
-//! since each container has its own process ids. With a real lock, the second server never starts.
+//! Finds two servers that use the same data directory. If the program locks its directory with a PID file, both servers
+//! write to it, because each container has its own PID namespace. If it uses a real file lock, the second server never
+//! starts.
 
 use super::Server;
 use crate::volumes::{must_spread, stays_on_a_node};
@@ -33,7 +34,7 @@ enum Storage<'a> {
 /// Reports servers that share a data directory. This is only a warning if the pods may use the disks of different
 /// nodes, or if a script or an unknown image may choose the directory.
 pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-    // The findings about shared PVCs already suggest the same fixes.
+    // If the PVC is already reported as shared, a second finding would only suggest the same fix.
     if lint.shared_pvc(workload).or_else(|| lint.contested_pvc(workload)).is_some() {
         return vec![];
     }
@@ -47,8 +48,8 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInC
     lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }
 
-/// The finding if a second server can use this server's directory. The second server may belong to another workload, be
-/// another replica, or be the new pod of an update.
+/// Returns a finding if a second server can use this server's directory. The second server may belong to another
+/// workload, be another replica, or be the new pod of an update.
 fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     let workload = server.container.workload;
     let own_location = location(server)?;

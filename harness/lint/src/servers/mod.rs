@@ -10,7 +10,7 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::Workload;
 use std::time::Duration;
 
-/// The needs of a container, if it is the server of a store.
+/// A function that returns the needs of a container, or `None` if the container is not the server of a store.
 pub type NeedsOf = fn(&Container<'_>) -> Option<Needs>;
 
 /// What one server needs, as far as the manifests show it.
@@ -21,9 +21,9 @@ pub struct Needs {
     /// The TCP ports on which other members call the server.
     pub peer_ports: Vec<u16>,
     pub siblings: Siblings,
-    /// The host and the port of a server that it replicates or watches.
+    /// The host and the port of another server that this server replicates from or monitors.
     pub follows: Option<(String, u16)>,
-    /// How long the server may take to shut down, and the setting that says so.
+    /// The longest time that a graceful shutdown may take, and the name of the setting that determines it.
     pub shutdown: Option<(Duration, &'static str)>,
     /// The directory that the server must never share with a second server.
     pub directory: Option<String>,

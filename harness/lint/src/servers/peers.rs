@@ -45,8 +45,8 @@ pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltIn
     problems
 }
 
-/// Whether `caller` connects to `callee` on this port, as a replica of the same workload or because it follows
-/// `callee`.
+/// Whether `caller` connects to `callee` on this port, either because both are replicas of one workload, or because
+/// `caller` replicates from or monitors `callee`.
 fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
     let from = caller.container.workload;
     if callee.runs_in(from) && from.replicas() < 2 {

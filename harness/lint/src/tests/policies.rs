@@ -21,7 +21,7 @@ fn pods_of_operators_are_not_missing() {
         );
         assert_eq!(found(&policy).len(), findings, "{label}");
     }
-    // If the deployment's pods have labels with that prefix, the label is not an operator's.
+    // A prefix such as `shop.example/` is not taken for an operator's if pods in the manifests use it too.
     let own =
         SHOP.replacen("metadata: {labels: {app: web}}", "metadata: {labels: {app: web, shop.example/tier: front}}", 1);
     let policy = "{podSelector: {matchLabels: {shop.example/tier: back}}}";

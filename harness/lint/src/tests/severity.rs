@@ -9,7 +9,7 @@ fn object(kind: &str, name: &str, rest: &str) -> String {
     format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, {rest}}}\n")
 }
 
-/// Two replicas with the port `http`. `pod` and `container` are further fields.
+/// A Deployment with two replicas and the port `http`. `pod` and `container` are extra YAML fields for their specs.
 fn workload(name: &str, pod: &str, container: &str) -> String {
     let main = format!("{{name: main, ports: [{{name: http, containerPort: 8080}}], {container}}}");
     let template = format!("{{metadata: {{labels: {{app: {name}}}}}, spec: {{containers: [{main}], {pod}}}}}");
@@ -38,7 +38,8 @@ fn binding(role: &str) -> String {
     object("RoleBinding", role, &rest)
 }
 
-/// Compares the codes of the findings for these objects beside the workload `cart`. Warnings end in `?`.
+/// Lints these objects together with the workload `cart`, and asserts the codes of the findings. In `expected`, the
+/// code of a warning ends in `?`.
 #[track_caller]
 fn assert_findings(objects: &[String], expected: &str) {
     let text = workload("cart", "", "") + &objects.concat();

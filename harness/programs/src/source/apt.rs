@@ -29,12 +29,13 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
 /// The interval between attempts of `apt-get` while another program holds one of its locks.
 const APT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What apt and dpkg print in the C locale about a held lock. `DPkg::Lock::Timeout` would not cover those of the
-/// package lists and the archives.
+/// The messages that apt and dpkg print, in the C locale, when another process holds one of their locks. Gauntlet
+/// retries on these messages, because the option `DPkg::Lock::Timeout` does not cover the locks on the package lists
+/// and on the downloaded archives.
 const LOCK_HELD_MESSAGES: [&str; 3] =
     ["Could not get lock", "is locked by another process", "was locked by another process"];
 
-/// The line that identifies a policy written by Gauntlet.
+/// The line that identifies a `policy-rc.d` script as written by Gauntlet.
 const POLICY_MARKER: &str = "# made by gauntlet while it installs packages";
 
 /// A package of Debian. It is installed on the machine, and not in the cache.
@@ -108,7 +109,8 @@ fn failed(command: &str, stderr: &str) -> Error {
     Error::input(format!("`{command}` failed:\n  {}", last_lines(stderr, 5).join("\n  ")))
 }
 
-/// Keeps services from starting until dropped. An existing policy is left unchanged.
+/// A guard that writes a `policy-rc.d` script, which keeps services from starting, and removes the script when dropped.
+/// An existing script is left unchanged.
 struct Policy {
     created: Option<PathBuf>,
 }
@@ -138,7 +140,7 @@ impl Drop for Policy {
     }
 }
 
-/// Removes a policy left by a killed run. Returns whether there was one.
+/// Removes the `policy-rc.d` script that a killed run left behind. Returns whether there was one.
 pub fn remove_stale_policy() -> bool {
     let is_from_gauntlet = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(POLICY_MARKER));
     is_from_gauntlet && std::fs::remove_file(POLICY).is_ok()

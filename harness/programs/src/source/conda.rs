@@ -1,4 +1,5 @@
-//! Packages of conda-forge, through the machine's own client and with its settings for mirrors and proxies.
+//! Fetches conda-forge packages with the installed micromamba, mamba or conda, so that the user's settings for mirrors
+//! and proxies apply.
 
 use super::{run, take};
 use crate::Release;
@@ -10,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 const CLIENTS: [&str; 3] = ["micromamba", "mamba", "conda"];
 
-/// A package whose programs need none of its dependencies.
+/// A conda-forge package. It is installed without its dependencies, so its programs must run without them.
 pub struct Conda {
     specification: String,
 }

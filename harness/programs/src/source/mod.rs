@@ -31,6 +31,6 @@ fn last_lines(text: &str, count: usize) -> Vec<&str> {
 /// Copies a program from an installed package into `directory`.
 fn take(program: &Path, directory: &Path) -> Result<(), Error> {
     let to = directory.join(program.file_name().unwrap_or_default());
-    // A copy, since the file may be a link into the client's own cache.
+    // Copy the file instead of moving it, since it may be a link into the package manager's own cache.
     std::fs::copy(program, to).map(drop).with_context(|| format!("cannot copy {}", program.display()))
 }

@@ -14,10 +14,12 @@ use std::fs::File;
 use std::io::{Seek, Write};
 use std::path::Path;
 
-/// `never` turns these downloads off. Any other value is the URL of a mirror, which has each file at `/HOST/PATH`.
+/// The environment variable that controls upstream downloads. The value `never` turns them off. Any other value is the
+/// URL of a mirror, which serves `https://HOST/PATH` at `MIRROR/HOST/PATH`.
 pub const VARIABLE: &str = "GAUNTLET_DOWNLOADS";
 
-/// A `.tar.gz` with all programs of a release, or one file for each program in their order.
+/// The upstream downloads of a release: either one `.tar.gz` with all programs, or one file for each program, in the
+/// order of [`Release::programs`].
 pub struct Upstream {
     downloads: Vec<Download>,
     /// The value of [`VARIABLE`].
@@ -26,7 +28,8 @@ pub struct Upstream {
 
 pub struct Download {
     pub url: String,
-    /// The URL of the file's SHA-256, either alone or in a list as `sha256sum` prints it.
+    /// The URL of a text with the file's SHA-256. The text is either the bare digest or a list as `sha256sum` prints
+    /// it.
     pub checksums: String,
 }
 
@@ -36,14 +39,14 @@ impl Upstream {
         Box::new(Self { downloads: downloads.into_iter().collect(), mirror })
     }
 
-    /// One attempt, at the mirror if there is one.
+    /// Requests `url` once, without retries. The request goes to the mirror if one is configured.
     async fn get(&self, client: &Client, url: &str, headers: HeaderMap) -> Result<reqwest::Response, Failure> {
         let mirrored = self.mirror.as_ref().map(|mirror| url.replacen("https:/", mirror.trim_end_matches('/'), 1));
         let response = client.get(mirrored.as_deref().unwrap_or(url), |request| request.headers(headers)).await?;
         if response.status().is_success() { Ok(response) } else { Err(Failure::from_status(&response)) }
     }
 
-    /// Writes a download to `file`, and checks it.
+    /// Downloads into `file`, and verifies the checksum.
     async fn download(&self, Download { url, checksums }: &Download, file: &mut File) -> Result<(), NotFetched> {
         let name = url.rsplit('/').next().unwrap_or_default();
         let client = Client::new(vec![], notice).map_err(failed(url))?;
@@ -100,7 +103,7 @@ fn failed(url: &str) -> impl Fn(Failure) -> NotFetched {
     move |why| NotFetched { message: format!("cannot download {url}: {why}"), is_transient: why.is_transient() }
 }
 
-/// The SHA-256 that a published text has for the file `name`.
+/// Finds the SHA-256 of the file `name` in the text of a checksum file.
 fn checksum<'a>(published: &'a str, name: &str) -> Option<&'a str> {
     published.lines().find_map(|line| {
         let mut words = line.split_whitespace();

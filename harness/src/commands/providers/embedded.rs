@@ -1,5 +1,6 @@
-//! Prepares runs on embedded clusters: fetches the system's images, and checks that this machine has packaged programs
-//! for the images that cannot be fetched.
+//! Prepares runs on embedded clusters, and fetches the system's images. An image that cannot be fetched may be replaced
+//! by a *packaged program*, such as the `redis-server` of this machine's distribution, so this module also checks that
+//! those programs are installed.
 
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;
@@ -53,7 +54,8 @@ impl CommandLineProvider for Embedded {
         let resolved_images = self.resolved_images().await;
         let unpackaged_images = never_packaged(&resolved_images);
         let ensured = match host::ensure(contract, &objects, &tools, &unpackaged_images, arguments.no_install).await {
-            // The tools that scenarios use can also run from images, so retry without requiring their packages.
+            // The tools that scenarios use can also be pulled as images. Check again without requiring that these tools
+            // are installed on this machine.
             Err(error) if can_pull && !tools.is_empty() && error.exit_code() == ExitCode::BadInput => {
                 host::ensure(contract, &objects, &[], &unpackaged_images, arguments.no_install).await
             }
@@ -71,17 +73,18 @@ impl CommandLineProvider for Embedded {
         });
         let mut cleaned = clean_embedded(self).await;
         let mut cleaned_by_kind = kind::clean_recorded(&kind).await;
-        // Both providers read the same run records.
+        // Both providers read the same run records, so both may report the same error.
         cleaned_by_kind.errors.retain(|error| !cleaned.errors.contains(error));
         cleaned.done.extend(cleaned_by_kind.done);
         cleaned.errors.extend(cleaned_by_kind.errors);
-        // A run that neither provider knows used another cluster.
+        // Each provider lists the dead runs that are not its own. Only a run that both list used another provider.
         cleaned.elsewhere.retain(|run| cleaned_by_kind.elsewhere.contains(run));
         Ok(Cleaned { remarks, ..cleaned })
     }
 }
 
-/// The images that are never replaced by a packaged program, and so need no package on this machine.
+/// The images that this run does not replace with a program installed on this machine, and that therefore need no
+/// package.
 fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
     let kept = resolved_images.iter().filter(|(_, resolved)| {
         !matches!(resolved, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. })
@@ -89,8 +92,8 @@ fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
     kept.map(|(name, _)| name.clone()).collect()
 }
 
-/// One hint for each image that could not be fetched and so needs a packaged program. The hint says how to supply the
-/// image instead.
+/// Returns a hint for each image that could not be fetched, and that a program installed on this machine has to
+/// replace. The hint says how to supply the real image instead.
 fn image_hints(resolved_images: &ResolvedImages) -> impl Iterator<Item = String> {
     resolved_images.iter().filter_map(|(name, resolved)| match resolved {
         ResolvedImage::Packaged { because: Some(why), .. } => {

@@ -1,4 +1,5 @@
-//! Kind clusters: Docker and kind must be installed, and nodes may have to pull images.
+//! Prepares runs on kind clusters: checks that Docker and kind are installed, and lists the images that the nodes will
+//! have to pull. Also cleans up these clusters.
 
 use super::{CommandLineProvider, Details, PreparedRun, orphans};
 use crate::cli::KindArgs;

@@ -98,7 +98,7 @@ impl CommandLineProvider for Kubeconfig {
     }
 }
 
-/// What a run will do to a cluster that has other users.
+/// Describes what the run will do to the cluster, so that the user can confirm it.
 fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value]) -> consent::Plan<'a> {
     let PreparedRun { arguments, system, scenarios } = run;
     let prerequisites = &system.contract.prerequisites;

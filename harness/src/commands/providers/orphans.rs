@@ -39,7 +39,7 @@ fn belongs_to_any(id: &str, runs: &[String]) -> bool {
     runs.iter().any(|run| id.strip_prefix(run.as_str()).is_some_and(|rest| rest.starts_with('-')))
 }
 
-/// Local knowledge about an unrecorded cluster.
+/// What this machine's records say about the run that created an orphaned cluster.
 #[derive(Debug, Clone, Copy)]
 struct Known {
     /// The cluster's run is still alive.

@@ -99,8 +99,9 @@ impl Candidates {
         Ok(Self { all, has_other_files })
     }
 
-    /// Whether the directory is a repository of applications. False if it is a single input: the project of another
-    /// tool, or a directory meant for `kubectl apply -f`.
+    /// Whether `top` is a repository with separate applications. False if `top` should be read as one input, such as a
+    /// Helmfile project or a directory meant for `kubectl apply -f`. With `is_exhaustive`, a directory that has
+    /// manifests of its own also counts as a repository if there are readable candidates below it.
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
@@ -163,8 +164,8 @@ fn deployed_path<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     file.parent().filter(|_| !is_deployed_alone).unwrap_or(file)
 }
 
-/// The Flux and Argo CD objects below a directory, without rendering. Unreadable files are skipped here, and reported
-/// where they are used.
+/// Returns the Flux and Argo CD objects in the files below a directory, without rendering anything. An unreadable file
+/// is skipped here. Its error is reported later, if an application uses the file.
 pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     let is_relevant = |text: &String| {
         (text.contains(".fluxcd.io/") || has_argo_application(text))
@@ -176,7 +177,7 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
 }
 
-/// Whether a text is meant to have Kubernetes objects, even if it is malformed.
+/// Whether a text appears to contain Kubernetes objects, even if it is not valid YAML.
 pub fn looks_like_manifests(text: &str) -> bool {
     ["apiVersion", "kind", "metadata"].iter().all(|key| has_key_with_prefix(text, key, ""))
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
@@ -187,8 +188,9 @@ fn is_object(document: &Value) -> bool {
     let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
     let is_not_for_cluster =
         sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
-    // An object without `metadata` is recognized by `spec`, `data` or a misspelling of `metadata`. The configuration
-    // files of Kubernetes components have a `kind` too, but none of these keys.
+    // A document that lacks `metadata` still counts as an object if it has `spec`, `data` or a misspelling of
+    // `metadata`. This excludes configuration files, such as a kubeconfig or an audit policy, which have a `kind` but
+    // none of these keys.
     let is_object_key =
         |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
     let lacks_metadata = ![version, kind].contains(&"")
@@ -239,7 +241,8 @@ fn rendered(directory: &Path, files: &[PathBuf]) -> Option<Candidate> {
     Some(Candidate { path: directory.to_owned(), form, reads: reads.into_iter().collect() })
 }
 
-/// The form of a single file. `None` if the file has no manifests, or if one of the `others` reads it.
+/// Classifies a single file as plain manifests or as a template. Returns `None` if the file has no manifests, or if one
+/// of the `others` is rendered from it.
 ///
 /// A file that is in a kustomization's directory, but that the kustomization does not list, also gives `None`. The
 /// exception is a file with an Argo CD Application, which is often kept beside the kustomization that it deploys.
@@ -284,8 +287,8 @@ fn has_key_with_prefix(text: &str, key: &str, start: &str) -> bool {
     values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))
 }
 
-/// Whether the search enters a directory. It skips most hidden directories, other projects, mutants and generated
-/// files.
+/// Whether the search for candidates enters a directory. It skips most hidden directories, vendored code, test data,
+/// build output, and Gauntlet's own reports, mutants and proposed contracts.
 fn is_searched(directory: &Path) -> bool {
     let is_among = |names: &[&str]| names.iter().any(|name| directory.ends_with(name));
     let has_mutants =

@@ -37,12 +37,13 @@ impl Directory {
         self.top.join(".git").exists()
     }
 
-    /// Identifies the repository by its git remotes. It has none if the git configuration is unreadable.
+    /// Identifies the repository by the URLs of its git remotes. An unreadable git configuration counts as having no
+    /// remotes.
     pub fn identity(&self) -> Identity {
-        // This is the only place that reads `.git`. Its content can be trusted, since no commit can contain a path of
-        // that name.
+        // Only this function reads `.git`. The content can be trusted, since git refuses to check out a path named
+        // `.git`, so no commit can have supplied it.
         let text = |file: &Path| std::fs::read_to_string(file).unwrap_or_default();
-        // In a linked work tree and in a submodule, `.git` is a file that names the directory.
+        // In a linked work tree and in a submodule, `.git` is a file that names the real git directory.
         let git_directory =
             self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
         let configuration = text(&git_directory.join(text(&git_directory.join("commondir")).trim()).join("config"));
@@ -99,8 +100,9 @@ pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Ve
     Ok(files)
 }
 
-/// The possible roots of the repository: `start` and its ancestors up to the one with `.git`, or else up to the working
-/// directory. Without `.git`, general directories such as the home directory are excluded.
+/// Returns the possible roots of the repository: `start` and its ancestors, up to the one with `.git`. If none has
+/// `.git`, the list ends at the working directory `here`, or after [`LEVELS`] levels if `here` is not an ancestor. It
+/// then also stops before the home directory, the temporary directory and their ancestors.
 fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
     if let Some(level) = start.ancestors().position(|ancestor| ancestor.join(".git").exists()) {
         return start.ancestors().take(level + 1).collect();

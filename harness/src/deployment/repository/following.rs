@@ -16,15 +16,15 @@ use std::collections::BTreeSet;
 const APPLICATIONS: usize = 2000;
 const DEPTH: usize = 32;
 
-/// How often one directory may occur in a chain of applications that declare each other. A chart of Applications may be
-/// used at several levels.
+/// How often one directory may occur in a chain in which each application declares the next. A repetition is not always
+/// a cycle: one Helm chart that generates Argo CD Applications may be used at several levels.
 const REPEATS: usize = 3;
 
 pub struct Follower<'a> {
     rendering: Rendering<'a>,
     identity: Identity,
     sources: Vec<Manifest>,
-    /// A cache of rendered sources, since clusters share most of them.
+    /// A cache of rendered sources, since the clusters of a repository mostly deploy the same sources.
     rendered: Vec<(Source, Result<Content, NotRead>)>,
 }
 
@@ -102,8 +102,8 @@ impl<'a> Follower<'a> {
         Context { checkout: self.rendering.checkout, identity: &self.identity, objects }
     }
 
-    /// Registers an application's objects with the controller. A declaration that was seen before is not followed
-    /// again.
+    /// Adds the objects of the application at `parent` to `controller`, and queues the declarations among them. A
+    /// declaration that was already followed is not queued again.
     fn register(&mut self, nodes: &[Node], parent: usize, controller: &mut Controller) {
         let Rendering { checkout, options } = self.rendering;
         let manifests = nodes[parent].manifests();
@@ -123,8 +123,8 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// Reads the application that `declaring` declares. `written` is `declaring` itself, or the ApplicationSet that
-    /// generated it.
+    /// Reads the application that the object `declaring` describes. `written` is that object as it appears in the
+    /// manifests: either `declaring` itself, or the ApplicationSet that generated it.
     async fn read(
         &mut self,
         declaring: &Manifest,
@@ -219,7 +219,7 @@ impl<'a> Follower<'a> {
     }
 }
 
-/// Adds a child to the last application for each of its sources that was not read.
+/// For each source of the last node that could not be read, adds a child node that carries the error.
 fn add_unread_sources(nodes: &mut Vec<Node>) {
     let parent = nodes.len() - 1;
     let Some(declaring) = nodes[parent].application.declaration.clone() else { return };

@@ -36,7 +36,7 @@ pub struct Options<'a> {
     pub here: &'a Path,
     /// Chart settings, of which only the API versions are used.
     pub settings: &'a Settings,
-    /// The namespace for objects that get none from elsewhere.
+    /// The namespace for objects to which neither their manifest nor their declaration gives one.
     pub namespace: Option<&'a str>,
     /// The load restrictor for overlays. Sources that Flux or Argo CD render may read any file of the repository.
     pub restrictor: LoadRestrictor,
@@ -63,16 +63,17 @@ pub struct Application {
     /// A label for the cluster to which the application is deployed; it may be empty. Applications with the same label
     /// are *siblings*.
     pub cluster: String,
-    /// Applications with a different `cluster` that may also be deployed to this application's cluster.
+    /// The applications that have a different `cluster` label, but may run on the same cluster, such as infrastructure
+    /// that all environments share. They may supply objects that this application refers to.
     pub suppliers: Vec<String>,
     /// The application that contains this application's declaration.
     pub parent: Option<String>,
-    /// The applications that must be deployed first: those in `dependsOn` or in earlier sync waves, and the
-    /// applications that they declare. There are no cycles.
+    /// The applications that must be deployed first. These are the applications in `dependsOn` or in earlier sync
+    /// waves, together with their children. The dependencies never form a cycle.
     pub depends_on: Vec<String>,
     /// The application's target namespace, which is known even if its manifests were not read.
     pub namespace: Option<String>,
-    /// The applications that have this one as a base.
+    /// The applications that use this one as a kustomize base.
     pub overlays: Vec<String>,
     pub content: Result<Content, NotRead>,
     /// The settings of the declaration that Gauntlet does not understand.
@@ -139,7 +140,7 @@ struct Place {
 enum Role {
     #[default]
     Deployed,
-    /// An example, or something that the repository's controller does not deploy.
+    /// An example, or a directory that none of the repository's Flux or Argo CD objects deploys.
     Undeclared,
     /// A kustomize base of other overlays.
     Base,
@@ -175,7 +176,7 @@ impl Place {
     }
 }
 
-/// A node, its parent, and so on.
+/// The indices of a node and of all its ancestors, nearest first.
 fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
     std::iter::successors(Some(index), |index| nodes[*index].parent)
 }

@@ -37,8 +37,8 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
     Repository { applications: sorted.into_iter().map(application).collect() }
 }
 
-/// Removes from a root node the objects that a declared application of the same cluster also deploys. Returns false if
-/// the root has no objects left.
+/// If the node has no parent, removes those of its objects that a Flux or Argo CD application of the same cluster also
+/// deploys, as happens when an application deploys its own declaration. Returns false if the node has no objects left.
 fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     let root = &nodes[index];
     if root.parent.is_some() {
@@ -78,7 +78,8 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
         (0..nodes.len()).map(|index| awaited(nodes, index, &mut order, is_whole)).collect();
     for (index, mut needed) in declared_dependencies.into_iter().enumerate() {
         needed.extend((0..nodes.len()).filter(|other| is_in_earlier_wave(&nodes[*other], &nodes[index])));
-        // An application that depends on its own parent does not thereby depend on the parent's other children.
+        // A dependency on an application normally includes that application's children. A dependency on one's own
+        // ancestor does not, since the node would then wait for its siblings and itself.
         let needed_with_children: Vec<usize> = needed
             .iter()
             .copied()
@@ -128,8 +129,8 @@ fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     named.min_by_key(|other| home(*other) != home(index))
 }
 
-/// Whether every application that could contain a declaration for this node's cluster was read in full. Only then is a
-/// missing dependency certain not to exist.
+/// Whether Gauntlet has read, in full, every application that could declare further applications for this node's
+/// cluster. If not, a dependency that seems to be missing may be declared in an unread application.
 fn are_all_declarations_known(nodes: &[Node], index: usize) -> bool {
     let place = &nodes[index].place;
     let is_known = |application: &Application| {

@@ -140,7 +140,7 @@ impl Rendering<'_> {
         Ok(Content { manifests: objects.into_iter().map(manifest).collect(), by })
     }
 
-    /// Renders a chart. The manifests of a remote chart have no source file.
+    /// Renders a chart. If the chart is remote, the `file` of each manifest is left empty.
     async fn chart(self, location: &Location, declared: &Chart) -> Result<Content, NotRead> {
         host::ensure_helm(self.options.no_install).await.map_err(NotRead::Unavailable)?;
         if !declared.post_renderers.is_empty() {

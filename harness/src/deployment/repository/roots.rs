@@ -14,10 +14,11 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::{Objects, declaration, environments};
 use std::path::{Path, PathBuf};
 
-/// Directories that are applied directly when Flux or Argo CD is bootstrapped, so no declaration names them.
+/// Usual names of the directories that are applied by hand to bootstrap Flux or Argo CD. They count as deployed,
+/// although no declaration names them.
 const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
 
-/// Directories with examples and tests, which supply nothing to a real deployment.
+/// Usual names of directories with examples and tests. A real application never depends on their objects.
 const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
 
 /// The applications below a directory.
@@ -51,7 +52,8 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
         rendering: Rendering { checkout: widest, options },
         follower: Follower::new(&checkout, &written, options),
     };
-    // Start with the candidates that no declaration seems to deploy, so that most others need not be rendered.
+    // Render first the candidates that the fewest declarations point to. These are probably the roots, and the
+    // candidates that they deploy then need not be rendered separately.
     let mentions = declaration::mentions(&written, &Objects::default());
     let deployers = |subject: &Path| {
         mentions.iter().filter(|mention| subject.starts_with(checkout.top.join(&mention.path))).count()
@@ -65,7 +67,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
 
 struct Search<'a> {
     input: &'a Path,
-    /// Environments are recognized by directory names, but only in the part of a path below this directory.
+    /// The directory below which directory names, such as `staging`, are taken as the names of environments.
     top: &'a Path,
     rendering: Rendering<'a>,
     follower: Follower<'a>,
@@ -147,7 +149,8 @@ fn is_below(path: &Path, top: &Path, names: &[&str]) -> bool {
     relative(path, top).split('/').any(|name| names.contains(&name))
 }
 
-/// The part of a candidate that none of these applications reads.
+/// Returns the candidate without the files that any of the `nodes` is rendered from, or `None` if nothing is left. A
+/// chart or a kustomization is kept or dropped as a whole.
 fn not_read_by(candidate: &Candidate, nodes: &[Node]) -> Option<Candidate> {
     let is_read = |path: &Path| {
         let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());

@@ -1,6 +1,6 @@
-//! Decides what is left for Flux and Argo CD to deploy. Gauntlet deploys the applications that it has read, and hides
-//! their declarations from the controllers. The remaining applications are synced only if the input installs a
-//! controller.
+//! Decides what is left for Flux and Argo CD to deploy. Gauntlet itself deploys the applications that it has read, and
+//! does not apply their declarations (such as HelmReleases), so that no controller deploys them again. An application
+//! that Gauntlet could not read is left to Flux or Argo CD, but only if the manifests install that controller.
 
 use super::{Selection, Unread, is_same};
 use gauntlet_cluster::apply::name_of;
@@ -59,7 +59,7 @@ impl Selection {
         };
         for unit in &mut self.units {
             unit.manifests.retain(stays);
-            // A chart that only declares applications leaves nothing for Helm.
+            // If a chart contained only declarations, Helm now has nothing left to install.
             unit.by.take_if(|_| unit.manifests.iter().all(|manifest| manifest.kind() == "Namespace"));
         }
         self.remarks.extend(drops_flux.then(|| FluxLeftOut.into()));

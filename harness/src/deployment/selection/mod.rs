@@ -133,8 +133,8 @@ pub fn rules(application: &Application) -> Rules {
     }
 }
 
-/// Notes on why each application is deployed, and the applications' remarks. Applications with the same text share a
-/// line.
+/// Returns notes that say why each dependency is deployed, and that repeat the applications' own remarks. Applications
+/// with the same text share one note.
 fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     let mut notes: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (at, reason) in reasons {
@@ -175,7 +175,8 @@ fn position(all: &[Application], name: &str) -> Option<usize> {
     all.iter().position(|application| application.name == name)
 }
 
-/// An application, the one that declares it, and so on.
+/// The indices of an application and of its ancestors, nearest first. An application's parent is the one that declares
+/// it.
 fn lineage(all: &[Application], at: usize) -> impl Iterator<Item = usize> {
     std::iter::successors(Some(at), |at| position(all, all[*at].parent.as_ref()?)).take(all.len())
 }
@@ -193,7 +194,7 @@ fn is_release(application: &Application) -> bool {
     application.content.as_ref().is_ok_and(|content| content.by.chart().is_some())
 }
 
-/// Why two applications cannot be on one cluster.
+/// Returns the reason why two applications cannot be deployed to the same cluster, or `None` if they can.
 fn conflict(one: &Application, other: &Application) -> Option<String> {
     let [first, second] = [&one.name, &other.name];
     if let Some(found) = shared_object(one, other) {

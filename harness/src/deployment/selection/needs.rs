@@ -11,7 +11,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, custom, is_of_kubernetes, li
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Pseudo-kinds for references to what a custom resource needs, such as its CRD.
+/// These two stand in for the `kind` of a [`Reference`] to a custom resource's CRD, or to its operator.
 const DEFINITION: &str = "the definition of";
 const OPERATOR: &str = "the operator of";
 
@@ -120,8 +120,9 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// The references that these manifests satisfy: their objects, the Secrets that they generate and the kinds that they
-/// define. If they have workloads and a role that may update an API group, they also count as that group's operator.
+/// Returns everything that these manifests can supply to other applications: their objects, the Secrets that they
+/// generate and the kinds that their CRDs define. If they contain a workload, and a role that may update objects of an
+/// API group, they also count as the operator of that group.
 fn offers(manifests: &Manifests<'_>) -> BTreeSet<Reference> {
     let mut offers: BTreeSet<Reference> = manifests.all.iter().copied().map(Reference::from_manifest).collect();
     offers.extend(
@@ -151,7 +152,8 @@ struct Dependency {
     is_required: bool,
 }
 
-/// What an application refers to.
+/// Returns the objects that an application's `manifests` refer to. `cluster_manifests` are those of all applications on
+/// the same cluster.
 fn references(manifests: &Manifests<'_>, cluster_manifests: &Manifests<'_>, calls: &Graph) -> BTreeSet<Dependency> {
     let required = |wanted: Reference| Dependency { wanted, is_required: true };
     let optional = |wanted: Reference| Dependency { wanted, is_required: false };

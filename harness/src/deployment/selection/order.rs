@@ -1,5 +1,6 @@
-//! Orders the applications. The declared order is always kept, even if it is wrong. Apart from that, suppliers come
-//! before the applications that need them, since Flux and Argo CD would retry until the suppliers exist.
+//! Orders the applications. The order that `dependsOn` and sync waves declare is always kept, even if it is wrong.
+//! Where none is declared, an application comes after those that supply the objects it refers to. This has the same
+//! result as Flux and Argo CD, which retry until those objects exist.
 
 use super::needs::Supplier;
 use super::{dependencies, lineage, manifests_of};

@@ -34,13 +34,14 @@ impl Dice {
         choices[self.0.random_range(0..choices.len())]
     }
 
-    /// An operation that succeeds. Times are a few whole seconds, so that operations often touch or overlap.
+    /// Generates a successful operation. Its times are small numbers of whole seconds, so that operations often touch
+    /// or overlap.
     fn answered(&mut self, op: Operation, reply: Reply) -> Attempt {
         let begin = self.below(12) * SECOND;
         attempt(op, begin, Some(begin + self.below(4) * SECOND), Outcome::Ok, Some(reply))
     }
 
-    /// An operation with any outcome.
+    /// Generates an operation with a random outcome.
     fn tried(&mut self, op: Operation, reply: Reply) -> Attempt {
         let answered = self.answered(op, reply);
         if self.below(5) < 3 {
@@ -51,7 +52,8 @@ impl Dice {
         Attempt { outcome, completed, reply: None, ..answered }
     }
 
-    /// The same events as recorded by two clients whose monotonic clocks differ, or by one whose wall clock is set.
+    /// Returns the same history with distorted timestamps. Either the operations are split between two clients whose
+    /// monotonic clocks differ, or the wall clock of the single client jumps back by 20 seconds at a random time.
     fn with_other_clocks(&mut self, history: &History) -> History {
         let mut history = history.clone();
         let has_two = self.one_in(2);
@@ -70,14 +72,14 @@ impl Dice {
     }
 }
 
-/// Runs `case` many times; it returns whether its random history was correct. Asserts that both correct and incorrect
-/// histories were common.
+/// Runs `case` many times. Each call generates a random history and returns whether that history was correct. Asserts
+/// that both correct and incorrect histories were common.
 fn compare(case: impl Fn(&mut Dice) -> bool) {
     let correct = (0..CASES).filter(|seed| case(&mut Dice(StdRng::seed_from_u64(*seed)))).count() as u64;
     assert!(correct.min(CASES - correct) >= CASES / 20, "{correct} of {CASES} histories are correct");
 }
 
-/// Asserts that a checker has findings exactly if the model rejects the history.
+/// Asserts that a checker has findings if and only if the model rejects the history. Returns `is_correct`.
 #[track_caller]
 fn agree(is_correct: bool, findings: &[impl Debug], history: &History) -> bool {
     assert_eq!(findings.is_empty(), is_correct, "{findings:?} in {history:#?}");
@@ -92,11 +94,11 @@ fn end(attempt: &Attempt) -> u64 {
     attempt.completed.map_or(u64::MAX, |at| at.mono_us)
 }
 
-/// A sequential system.
+/// A model of a system that executes one operation at a time.
 struct Model<'a, State> {
     /// The state after an operation; `None` if its reply is impossible in this state.
     step: &'a dyn Fn(&State, &Attempt) -> Option<State>,
-    /// Whether the state is the one that was read in the end.
+    /// Returns whether a state equals the final state that the client read back.
     is_final: &'a dyn Fn(&State) -> bool,
 }
 

@@ -52,8 +52,9 @@ fn a_job_runs_only_while_it_is_not_done_and_no_other_run_holds_it() {
         let runs: Vec<JobRun> = (0..dice.below(5)).map(|_| run(dice)).collect();
         let mut holder: Option<&JobRun> = None;
         let mut is_done = false;
-        // Whether the job's completion is stored. If a run overlaps the fault, storing its completion may take longer
-        // than the few microseconds that the model covers.
+        // `is_stored` is true once the queue has certainly stored that the job is complete. A completion does not set
+        // it if that execution of the job overlapped the fault, because the fault may delay the storing beyond the few
+        // microseconds that the model covers.
         let mut is_stored = false;
         let mut is_correct = true;
         for now in 0..20 {
@@ -77,7 +78,7 @@ fn delivery(dice: &mut Dice, sequence: u64) -> Attempt {
     dice.tried(Operation::Ack { stream: "S".into(), consumer: "C".into(), sequence, delivery: 1 }, Reply::Ack)
 }
 
-/// The history of a stream with the messages 1 and 2, whose consumer ends with this floor.
+/// Builds the history of a stream that holds the messages 1 and 2. The final ack floor of its consumer is `floor`.
 fn consumed(attempts: Vec<Attempt>, floor: u64) -> History {
     let mut history = history(attempts, vec![message(1, "a"), message(2, "b")], stream());
     let last =

@@ -30,8 +30,8 @@ fn random(dice: &mut Dice, reads: u64) -> (History, String) {
     (History { attempts, observations }, last.to_owned())
 }
 
-/// Whether some order of the operations explains the history and the final state `last`. A state is a string with the
-/// record's values, which are letters, in sorted order.
+/// Whether some order of the operations explains the history and the final state `last`. Each value is one letter, and
+/// a state is the record's values in sorted order, such as `"ac"`.
 fn is_explained(history: &History, last: &str) -> bool {
     let step = |state: &String, attempt: &Attempt| {
         let Operation::Shared { step, .. } = &attempt.op else { return None };

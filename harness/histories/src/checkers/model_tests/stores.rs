@@ -61,7 +61,8 @@ fn position(dice: &mut Dice, usual: u64) -> u64 {
     if dice.one_in(12) { dice.below(5) } else { usual }
 }
 
-/// Names with ascending positions. Other clients may have taken the positions between them.
+/// The entries of a log, as pairs of a name and a position, in ascending order. Positions may have gaps, because other
+/// clients may write to the log too.
 type Log = Vec<(String, u64)>;
 
 fn position_in(log: &Log, name: &str) -> Option<u64> {

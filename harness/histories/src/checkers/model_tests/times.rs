@@ -19,8 +19,8 @@ fn requests(dice: &mut Dice) -> History {
     History { attempts: (0..=dice.below(7)).map(|_| request(dice)).collect(), observations: vec![] }
 }
 
-/// The length of the longest period without a success that begins in the window. `counts` must return true for every
-/// second of the period.
+/// The length of the longest period without a success that begins in the window. A period also ends at the first second
+/// for which `counts` returns false.
 fn longest_without_success(history: &History, window: TimeWindow, counts: impl Fn(u64) -> bool) -> u64 {
     let events = history.attempts.iter().flat_map(|attempt| [begin(attempt), end(attempt)]);
     let last = events.filter(|at| *at != u64::MAX).fold(window.to_us, u64::max);

@@ -1,4 +1,4 @@
-//! The operations on one shared record, and which of their changes each read must show.
+//! Collects the operations on one shared record, and decides which changes each read must show.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use crate::checkers::anomaly::Evidence;
 use crate::checkers::order::Clock;
 use crate::history::{History, Observation, Operation, Reply, Step};
 
-/// The artificial time, after all real operations, at which the reads of the final state begin. Each such read gets the
-/// next microsecond.
+/// The artificial time, after all real operations, at which the reads of the final state begin. These reads are one
+/// microsecond apart, which keeps them in order.
 const END_US: u64 = u64::MAX / 2;
 
 /// An answered read, or a change that may have taken effect. Times are those of the [`Clock`].
@@ -18,7 +18,7 @@ pub struct Event<'a> {
     /// The values that the operation returned, if it is a read.
     pub found: &'a [String],
     pub began_us: u64,
-    /// `None` for a change that may take effect at any later time, or never.
+    /// `None` if the outcome of the change is unknown: it may take effect at any later time, or never.
     pub ended_us: Option<u64>,
     /// When the operation ended on the wall clock; 0 for a read of the final state.
     pub wall_us: u64,
@@ -38,8 +38,8 @@ impl Event<'_> {
         change.step.value().is_some_and(|value| self.found.contains(value))
     }
 
-    /// Whether this change cannot have taken effect after the delete: it ended earlier, or it is a conditional write,
-    /// which needs an existing record.
+    /// Returns whether `delete` must have erased the value of this change. That is so if the change ended before the
+    /// delete began. It is also so for a conditional write, which cannot succeed on a deleted record.
     fn is_erased_by(&self, delete: &Self) -> bool {
         self.precedes(delete) || matches!(self.step, Step::Replace { .. })
     }
@@ -134,8 +134,9 @@ impl<'a> RecordHistory<'a> {
         missed.filter(|_| self.unwritten(read).is_none())
     }
 
-    /// Whether the read shows the change, or another one that may have followed and undone it. An unconditional update
-    /// that is concurrent with a delete may create the record again, without its earlier values.
+    /// Returns whether `read` shows either `change` or the effect of another change that may have come later and undone
+    /// it. An overwrite or append that is concurrent with a delete may create the record again, without its earlier
+    /// values.
     fn reflects(&self, read: &Event<'a>, change: &Event<'a>) -> bool {
         let may_undo = |other: &Event<'a>| match other.step {
             Step::Delete => !self.changes.iter().any(|source| read.shows(source) && source.is_erased_by(other)),
@@ -147,8 +148,8 @@ impl<'a> RecordHistory<'a> {
         read.shows(change) || between.any(may_undo)
     }
 
-    /// Finds two conditional writes that both replaced the same value. For a write that was not acknowledged, also
-    /// returns the read that shows it took effect.
+    /// Finds two conditional writes that both replaced the same value, although only one of them may succeed. If one of
+    /// them was not acknowledged, the result also contains the read which proves that it took effect.
     pub fn rivals(&self) -> Option<Vec<Event<'a>>> {
         let mut proof_by_previous_value: BTreeMap<&String, Vec<Event<'a>>> = BTreeMap::new();
         for change in &self.changes {

@@ -1,8 +1,8 @@
 //! Checks whether the operations on one record are linearizable: whether they can have happened one after the other,
 //! each between its start and its end.
 //!
-//! The search is exact. It branches only on changes, of which a record has at most four: a read that matches the
-//! current state can always be ordered next.
+//! The search is exhaustive, but small. It tries different orders only for the changes, and a record has at most four.
+//! Reads need no backtracking, because a read that matches the current state can always be ordered next.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,8 @@ use crate::history::Step;
 /// The values of a record.
 type State<'a> = BTreeSet<&'a String>;
 
-/// `None` if the record's history is linearizable. Otherwise returns its changes, and the reads that are needed to show
-/// the violation.
+/// Returns `None` if the record's history is linearizable. Otherwise returns all changes of the record, and only the
+/// reads that are needed to show the violation.
 pub fn violation<'a>(record_history: &RecordHistory<'a>) -> Option<Vec<Event<'a>>> {
     let mut proof = [record_history.changes.as_slice(), &record_history.reads].concat();
     if has_order(&State::new(), proof.clone()) {

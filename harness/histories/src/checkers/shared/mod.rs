@@ -1,8 +1,8 @@
-//! Checks records that are updated and deleted, also by several workers at once.
+//! Checks *shared records*: records that a client's workers update and delete, sometimes concurrently.
 //!
-//! A read has to show every change that was acknowledged before it began, or one that may have followed that change.
-//! Concurrent overwrites may end in either order. Clients delay their reads until a change has to be visible, so this
-//! checker allows no further delay.
+//! A read has to show every change that was acknowledged before it began, unless another change may have replaced it
+//! since. Of two concurrent overwrites, either may win. The checker allows no time for a change to become visible,
+//! because the clients already wait that long before they read.
 //!
 //! - `life`: the operations on one record, and what a read has missed
 //! - `linear`: the search for an order of them all
@@ -80,7 +80,7 @@ pub struct Unsettled {
     pub may_be_deleted: bool,
 }
 
-/// The records that a client has to read in the end, or to read again.
+/// Returns the records whose final state a client has not read yet, or has to read again.
 pub fn unsettled(history: &History) -> Vec<Unsettled> {
     let is_unsettled = |record_history: &RecordHistory<'_>| {
         record_history.final_read().is_none_or(|read| record_history.missed(read).is_some())
@@ -128,8 +128,8 @@ impl Report {
         }
     }
 
-    /// Checks the reads of one record. A change that the final state also lacks is lost, except that an old value in
-    /// place of an overwrite is reported as a stale read.
+    /// Checks the reads of one record. A change that is missing even from the final state is reported as lost. The
+    /// exception is an overwrite: if the record still has its old value, that is reported as a stale read.
     fn judge_reads(&mut self, what: &Item, record_history: &RecordHistory<'_>, consistency: Consistency) {
         // A miss is a change together with a read that should have shown it.
         let final_miss = record_history.final_read().and_then(|read| Some((*record_history.missed(read)?, *read)));

@@ -6,7 +6,7 @@ use crate::checkers::testing::attempt;
 use crate::checkers::{Anomalies, sentences};
 use crate::history::{Attempt, Observation, Operation, Outcome, Reply};
 
-/// Values are letters.
+/// Splits a string into values of one letter each.
 fn values(letters: &str) -> Vec<String> {
     letters.chars().map(String::from).collect()
 }
@@ -35,7 +35,8 @@ fn operation(word: &str, begin_us: u64) -> Attempt {
     attempt(Operation::Shared { record: "a".into(), step }, begin_us, Some(begin_us + 50_000), outcome, reply)
 }
 
-/// The record is created as `a`. Operations between two commas are concurrent.
+/// Builds the history of a record that is created with the value `a` and ends with the values `last`. Commas separate
+/// the `stages`, which run one after another. The operations within a stage are concurrent.
 fn history(stages: &str, last: &str) -> History {
     let stages = std::iter::once("create:a").chain(stages.split(", ")).zip(0..);
     let attempts = stages.flat_map(|(stage, at)| stage.split(' ').map(move |word| operation(word, at * 100_000)));
