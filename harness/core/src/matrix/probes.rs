@@ -175,6 +175,13 @@ mod tests {
     }
 
     #[test]
+    fn an_inconclusive_connection_is_not_said_to_have_reached_its_destination() {
+        let summary = |seen| crate::matrix::sentences::reached(&probes(seen).matrix().cells[1], 0);
+        assert!(summary(ProbeResult::Open).starts_with("stranger reached db"));
+        assert!(summary(ProbeResult::Unresolved).contains("could not be checked"));
+    }
+
+    #[test]
     fn policies_are_listed_only_for_cells_that_differ() {
         let policies = |seen| probes(seen).matrix().cells[1].policies.len();
         assert_eq!((policies(ProbeResult::Timeout), policies(ProbeResult::Open)), (0, 1));

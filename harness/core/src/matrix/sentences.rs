@@ -1,6 +1,7 @@
 //! The sentences for cells of the network matrix: expected and observed results, and the effect of policies.
 
 use super::{Cell, CellFinding, ConnectionEnd, Doubt, Effect, NotProbed, PolicyEffect, Tally};
+use crate::check::Outcome;
 use crate::contract::network::Expected;
 
 /// The probe results of a cell, such as `open` or `2 open, 1 timeout`.
@@ -100,6 +101,10 @@ pub(super) fn reached(first: &Cell, others: usize) -> String {
     let to = &first.to;
     let port = port(first);
     let more = if others > 0 { format!("; {others} more of its connections went wrong") } else { String::new() };
+    if first.outcome == Some(Outcome::Inconclusive) {
+        let why = finding(first.finding.as_ref());
+        return format!("the connection from {from} to {to} on {port} could not be checked: {why}{more}");
+    }
     match &first.expected {
         Expected::Allowed(why) => format!("{from} got no answer from {to} on {port} ({why}){more}"),
         Expected::Denied(_) | Expected::Open(_) => {
