@@ -111,7 +111,6 @@ fn fault(kind: &str) -> &str {
         "crash-container" => "crash",
         "pause-process" => "pause",
         "rolling-restart" => "restart",
-        "cordon" => "drain",
         "full-volumes" => "fill-volumes-of",
         "load-pods" => "cpu-load",
         "failing-release" => "bad-release",
@@ -168,7 +167,7 @@ mod tests {
         for (other, expected) in
             [(Data::FilesOnly, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
         {
-            let run = run_with([db("a", other, "kill-pods"), db("a", Data::Verified, "cordon")]);
+            let run = run_with([db("a", other, "kill-pods"), db("a", Data::Verified, "drain")]);
             assert_eq!(rows(&run), [["db", "its image", "nothing", expected, "drain, kill"]]);
         }
     }
@@ -184,7 +183,7 @@ mod tests {
 
     #[test]
     fn many_faults_are_wrapped_within_their_column() {
-        let faults = ["cordon", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
+        let faults = ["drain", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
         let busy = Coverage { faults: faults.map(str::to_owned).into(), ..db("a", Data::Verified, "") };
         let terminal = crate::table::render(&run_with([busy.clone(), busy]), std::path::Path::new("r"), false);
         let first = "  db        its image  nothing       verified  drain, crash, kill, node-outage,";
