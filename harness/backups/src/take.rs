@@ -40,8 +40,8 @@ findings! {
         }
     };
     JobFailedEarly { job: String } = "job-failed-early" => format!(
-            "the job {job} failed within seconds, and NetworkPolicies admit a new pod up to 1.2 s after its start, as \
-             on real clusters; run it with --ideal to see whether that was the cause"
+            "the job {job} failed within seconds, and NetworkPolicies can take up to 1.2 s to allow a new pod's \
+             traffic, as on real clusters; run it with --ideal to see whether that was the cause"
         );
     JobDelayed { job: String, delays: Vec<Delay> } = "job-delayed"
         => format!("the job {job} failed: {}", delayed(delays));

@@ -154,8 +154,8 @@ pub enum DelayKind {
 
 /// The hint for a program that may have given up before NetworkPolicies began to allow its pod's traffic. It is shown
 /// only if no [`DelayKind::PolicyAdmission`] was recorded for the pod.
-const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; \
-                         run it with --ideal to see whether that was the cause";
+const TOO_EARLY: &str = "\nhint: NetworkPolicies can take up to 1.2 s to allow a new pod's traffic, as on real \
+                         clusters; run it with --ideal to see whether that was the cause";
 
 /// The hints for a pod that may have failed because of the cluster's delays.
 fn delay_hints(may_be_too_early: bool, delays: &[Delay]) -> String {
@@ -183,7 +183,9 @@ pub fn delayed(delays: &[Delay]) -> String {
         DelayKind::DnsCache => {
             format!("DNS gave it a stale answer for {of} that was {} old", seconds(*us))
         }
-        DelayKind::PolicyAdmission => format!("NetworkPolicies admitted the pod {of} {} after its start", seconds(*us)),
+        DelayKind::PolicyAdmission => {
+            format!("NetworkPolicies took {} to allow the traffic of the new pod {of}", seconds(*us))
+        }
         DelayKind::PodStart => format!("the pod {of} started after it, on a slower node that took {}", seconds(*us)),
     });
     let causes: Vec<String> = causes.collect();
@@ -271,7 +273,10 @@ mod tests {
         }
         assert_eq!(delay_hints(false, &[]), "");
         let hint = delay_hints(true, &[delay(DelayKind::PolicyAdmission, "web-1"), delay(DelayKind::PodStart, "db-0")]);
-        assert!(hint.starts_with("\nhint: NetworkPolicies admitted the pod web-1 12 s after its start and "), "{hint}");
+        assert!(
+            hint.starts_with("\nhint: NetworkPolicies took 12 s to allow the traffic of the new pod web-1 and "),
+            "{hint}"
+        );
         assert!(hint.contains("the pod db-0 started after it, on a slower node that took 12 s"), "{hint}");
     }
 
