@@ -1,13 +1,13 @@
 //! Experiments: faults under load, and the scenarios that are made of them.
 //!
-//! - [`schedule`]: faults with targets and times, as a value; [`experiment`]: runs one under load
+//! - [`schedule`]: the data model of faults with their targets and times; [`experiment`]: runs a schedule under load
 //! - [`fault`]: the table of all faults
 //! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
 //! - [`custom`]: the tests of a user; `matching`: compares what they observe with what they expect
-//! - [`search`]: draws schedules, and shrinks those that show a failure
+//! - [`search`]: generates random schedules, and shrinks those that cause a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node
 //!
-//! What faults and checks share about one subject:
+//! Helpers that faults and checks share, by topic:
 //! - [`replacement`]: the differences between two releases
 //! - [`drain`]: quorums and PDBs; `placement`: the nodes whose loss costs most
 //! - [`certificate`]: the certificates in Secrets, and the ports that present them

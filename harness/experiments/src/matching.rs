@@ -1,7 +1,8 @@
-//! Compares what a step has observed with what it expects. Pure.
+//! Compares what a step has observed with what it expects. This module does no I/O.
 //!
-//! As in Chainsaw and kuttl, a map matches if each of its keys does, and a list if it has the same length and each of
-//! its items does. `null` matches a missing key. A map whose keys begin with `$` holds [`Operators`].
+//! Matching works as in Chainsaw and kuttl. A map matches if the value of each expected key matches. A list matches if
+//! it has the same length and each item matches. `null` matches a missing key. A map whose keys begin with `$` holds
+//! [`Operators`].
 
 use regex::Regex;
 use serde::Deserialize;
@@ -126,7 +127,8 @@ fn differences_at(path: &str, expected: &Value, actual: &Value) -> Vec<Differenc
         },
         (Value::Null, _) => actual.is_null(),
         (Value::Number(number), Value::Number(other)) => number == other || is_same_fraction(expected, actual),
-        // In YAML, `stdout: 3` is a number.
+        // Compare other scalars as text, because YAML reads `stdout: 3` as a number while the actual output is a
+        // string.
         _ => text_of(expected).is_some_and(|text| text_of(actual) == Some(text)),
     };
     let difference = || Difference { path: path.to_owned(), expected: expected.clone(), actual: actual.clone() };
@@ -164,7 +166,8 @@ fn same_lines(one: &str, other: &str) -> usize {
     one.lines().zip(other.lines()).take_while(|(line, other)| line == other).count()
 }
 
-/// The beginning of a value in JSON. A text of several lines is shown line by line, without the first `skipped`.
+/// Formats a JSON-encoded value for a diff, and shortens it if it is long. A multi-line string is shown line by line,
+/// without its first `skipped` lines.
 fn shown(path: &str, json: &str, skipped: usize) -> Vec<String> {
     let shortened = |line: &str| {
         let more = if line.chars().count() > SHOWN_CHARACTERS { " …" } else { "" };

@@ -20,7 +20,8 @@ use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long the pods of a PDB may take to be all ready again after the attempts, unless they have longer to start.
+/// How long the pods of a PDB may take to be ready again after the evictions. The contract's steady-state timeout
+/// applies instead if it is longer.
 const READY_AGAIN_WITHIN: Duration = Duration::from_secs(120);
 
 /// How long the controller may take to count the pods of a PDB.
@@ -29,8 +30,8 @@ const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 /// How long to retry while the API server is throttling.
 const THROTTLING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Evicts pods of a PDB's workload one after the other, without waiting for any to come back, until one is refused
-/// or one more has been granted than the contract allows. Then waits until all are ready again.
+/// Evicts pods of a PDB's workload one after the other, without waiting for replacements. Stops when the API refuses an
+/// eviction, or has granted one more than the contract allows. Then waits until all pods are ready again.
 ///
 /// # Errors
 /// The pods were not all ready and counted by the PDB at the start, or the API neither granted nor refused an eviction.
@@ -51,7 +52,7 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
     pods.retain(|pod| ready::is_ready(pod));
-    // The last member first, as its controller would take them down.
+    // Evict in descending order of names, the order in which a StatefulSet controller takes pods down.
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.name_any()));
     // An autoscaler may have added pods, and a `minAvailable` PDB allows evicting those too.
     let ready_count = u32::try_from(pods.len()).unwrap_or(u32::MAX);
@@ -88,7 +89,7 @@ pub(super) async fn await_return(
 ) -> Option<Late> {
     let what = format!("all pods of {name} to be ready again");
     let back = |snapshot: &Snapshot| {
-        // The watch reports evictions a moment later.
+        // The watch lags behind the API, so an evicted pod may still look ready for a moment.
         let is_still_ready = |pod: &Pod| evicted.iter().any(|other| other.uid() == pod.uid()) && ready::is_ready(pod);
         match snapshot.pods.iter().find(|pod| is_still_ready(pod)) {
             Some(pod) => Err(format!("{} has not left yet", pod.name_any())),

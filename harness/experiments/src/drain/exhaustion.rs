@@ -45,13 +45,13 @@ findings! {
 struct Round<'a> {
     name: String,
     workloads: Vec<WorkloadRef>,
-    /// With a floor, evictions continue until the ready pods fall below it. Without one, the last pod of each workload
-    /// is not evicted.
+    /// The minimum number of ready pods, if the pods form a quorum. Evictions stop once the ready pods fall below it.
+    /// Without a floor, the last pod of a replicated workload is evicted only in a dry run.
     floor: Option<&'a Floor<'a>>,
     pdbs: Vec<Arc<PodDisruptionBudget>>,
 }
 
-/// How the API has answered in a round.
+/// The API's answers to the eviction requests of one round.
 #[derive(Default)]
 struct Answers {
     granted: Vec<Arc<Pod>>,
@@ -102,7 +102,8 @@ async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> 
         |workload: &WorkloadRef| workload.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
     let mut workloads = all_workloads(ctx);
     workloads.retain(|workload| count(workload) > 0);
-    // Start with the smallest replicated workload, which a shared PDB protects least.
+    // Start with the smallest replicated workload: a PDB that covers several workloads is most likely to let all pods
+    // of that one be evicted.
     workloads.sort_by_key(|workload| (count(workload) == 1, count(workload)));
     if workloads.is_empty() {
         record_idle(ctx, &pdb, &Manifest::rendered(ctx.rendered_objects().await?));
@@ -199,8 +200,8 @@ impl Round<'_> {
         Ok(answers)
     }
 
-    /// The order of the evictions: workload by workload, and the last member first, as its controller would take them
-    /// down.
+    /// The order of the evictions: workload by workload, and within a workload in descending order of pod names, as a
+    /// StatefulSet controller would take them down.
     fn queue(&self, snapshot: &Snapshot) -> Vec<(&WorkloadRef, Arc<Pod>)> {
         let is_in_round = |pod: &Pod| self.floor.is_some() || self.pdbs.iter().any(|pdb| selects(pdb, pod));
         let mut queue = Vec::new();

@@ -37,7 +37,8 @@ findings! {
         => "{subject} may lose its quorum: {finding}";
 }
 
-/// Longer than an election that an earlier scenario may have caused.
+/// How long a store may take to report its quorum. This allows for a leader election that an earlier scenario may have
+/// caused.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
 /// How many pods of some workloads have to stay ready.
@@ -92,14 +93,15 @@ pub fn stores(deployment: OverlayContract<'_>) -> Vec<&Store> {
     replicated::stores(deployment, |election| election != Election::None)
 }
 
-/// The floors that evictions must respect. A quorum that has no floor gets a result that says why.
+/// The floors that evictions must respect. If a store's quorum cannot be turned into a floor, a result records why.
 ///
 /// # Errors
 /// A store has no workload.
 pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
     let deployment = ctx.overlay_contract();
     let promised = deployment.quorums().filter_map(|quorum| Floor::from_contract(deployment, quorum));
-    // An unconfirmed quorum does not affect the verdict, so it cannot replace a store's own quorum.
+    // A quorum whose promise is unconfirmed does not affect the verdict. Set it aside, so that it does not replace the
+    // quorum that the store itself reports.
     let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|floor| ctx.is_unconfirmed(floor.promise));
     for store in stores(deployment) {
         let name = store.name.as_str();

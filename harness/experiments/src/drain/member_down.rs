@@ -29,7 +29,8 @@ pub struct MemberDown {
     pub node: String,
 }
 
-/// The StatefulSets with several pods. Their pods are assumed to be cluster members, even without a driver.
+/// The StatefulSets with several pods. Their pods are assumed to be members of a replicated application, even if
+/// Gauntlet has no store driver for that application.
 pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
     deployment
         .workloads()
@@ -38,8 +39,8 @@ pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
 }
 
 impl MemberDown {
-    /// Chooses the member to keep down. Known primaries are spared, since other scenarios test their loss. Returns
-    /// `None` if no workload has members, or if none can be down, which a remark then explains.
+    /// Chooses the member to keep down. A known primary is never chosen, since other scenarios test its loss. Returns
+    /// `None` if no workload has members, or if no member can be kept down. In the second case, a remark says why.
     ///
     /// # Errors
     /// A store has no workload.

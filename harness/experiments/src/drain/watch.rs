@@ -1,7 +1,8 @@
 //! Records how many members of each quorum were still ready after each eviction.
 //!
-//! Evicting a member can make others unready: a replica that has lost its primary is not ready either. That is not an
-//! eviction below the quorum. What counts is how many were ready when a member began terminating.
+//! Evicting a member can make other members unready: for example, a replica becomes unready when it loses its primary.
+//! Such a side effect does not count as breaking the quorum. The check looks only at how many members were ready at the
+//! moment when a member began terminating.
 
 use super::floor::Floor;
 use gauntlet_clients::now_us;
@@ -43,7 +44,7 @@ impl MembershipHistory {
 /// Records quorum members and disruptions over time.
 pub struct Watcher<'a> {
     pub floors: Vec<Floor<'a>>,
-    /// One for each floor.
+    /// The history of each floor, in the same order as `floors`.
     seen: Mutex<Vec<MembershipHistory>>,
     disruptions: Mutex<Vec<DrainStart>>,
 }

@@ -24,8 +24,8 @@ check_kinds! {
 /// The usual timeout of `kubectl drain` during an upgrade.
 pub(crate) const EMPTY_WITHIN: Duration = Duration::from_secs(120);
 
-/// Evicts the pods of a cordoned node. Records and returns whether it was empty in time. A drain that the manifests
-/// forbid ends once the API has refused it.
+/// Evicts the pods of a cordoned node. Records and returns whether the node was empty in time. If the manifests show
+/// that a PDB will never allow the drain, gives up at the first refusal instead of waiting for the timeout.
 pub(crate) async fn empty_node(
     ctx: &ScenarioContext,
     node: &str,

@@ -18,7 +18,8 @@ pub fn allowed(allows: Disruption, replicas: u32) -> u32 {
     }
 }
 
-/// Whether a PDB selects the pod. Without a selector it selects none, with an empty one all of its namespace.
+/// Whether a PDB selects the pod. A PDB without a selector selects no pods. A PDB with an empty selector selects all
+/// pods in its namespace.
 pub fn selects(pdb: &PodDisruptionBudget, pod: &Pod) -> bool {
     let selector = pdb.spec.as_ref().and_then(|spec| spec.selector.as_ref());
     pdb.namespace() == pod.namespace() && selector.is_some_and(|selector| matches(selector, pod.labels()))
@@ -60,7 +61,8 @@ pub fn allowance(pdb: &PodDisruptionBudget) -> usize {
     usize::try_from(spare).unwrap_or(0)
 }
 
-/// Whether a PDB allows no eviction even with all of its pods ready. Missing pods may just be late.
+/// Whether a PDB allows no eviction although all of its pods are ready. Returns `false` while some pods are not ready,
+/// because the PDB may allow evictions once they are.
 fn allows_none(pdb: &PodDisruptionBudget) -> bool {
     pdb.status.as_ref().is_some_and(|status| {
         let [expected, healthy, desired] =

@@ -51,7 +51,8 @@ pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
     }
 }
 
-/// Judges the completed drain of a node, which began with the state `before`.
+/// Reports the workloads whose evicted pods needed the spare node during a completed drain of `node`. `before` is the
+/// state of the cluster when the drain began.
 pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) {
     let evicted = pods_to_evict(&before.pods, node);
     let evicted_of = |cramped: &NeedsSpareNode<'_>| {

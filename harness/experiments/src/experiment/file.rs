@@ -78,7 +78,8 @@ fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> 
     Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint))
 }
 
-/// A workload with several pods whose primary the schedule targets, but which cannot be asked which pod is the primary.
+/// Finds a replicated workload that the schedule targets by role (primary or replica), although Gauntlet has no way to
+/// find out which of its pods is the primary.
 fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Option<&'a str> {
     let of_commands = entry.actions().flat_map(|action| action.value.targets());
     let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
@@ -93,7 +94,8 @@ fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Op
     })
 }
 
-/// Runs the experiment for one subject: its preconditions, the control of the clients, its steps, and the judge.
+/// Runs the experiment for one subject: checks the preconditions, starts the clients and checks them without a fault,
+/// runs the steps, and judges the clients' histories.
 async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
     if !can_run(ctx, entry) || !checks::before(ctx, entry).await? {
         return Ok(());
@@ -173,8 +175,8 @@ fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -
     taken
 }
 
-/// Whether the cluster can run the experiment. If not, records why. If only a later step on a member lacks a
-/// capability, just that step is left out.
+/// Whether the cluster can run the experiment. If not, records why. One exception applies to steps after the first that
+/// target a store's member: if the cluster lacks a capability for such a step, only that step is skipped.
 fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
     let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);

@@ -50,7 +50,7 @@ struct State {
     resolved: BTreeMap<usize, ResolvedTargets>,
     work: BTreeMap<usize, Work>,
     healed: BTreeSet<usize>,
-    /// The drains that have been refused an eviction, or have ended.
+    /// The indexes of the drain faults that a PDB has blocked, or that have finished.
     stalled: BTreeSet<usize>,
     has_failed: bool,
     /// Why a fault has found no target.
@@ -109,7 +109,8 @@ impl<'a> LiveInjector<'a> {
     async fn resolve(&self, index: usize) -> Result<ResolvedTargets, Error> {
         let fault = &self.step.faults[index].fault;
         if matches!(fault, Fault::Calls(_)) {
-            // The proof of this fault needs a pod at each end of the connection.
+            // Wait for a pod of both the caller and the callee. Proving that this fault is in effect needs a pod at
+            // each end of the connection.
             for name in fault.workloads() {
                 self.find(index, &Target::One(name.to_owned()).into(), &[]).await?;
             }
@@ -144,7 +145,8 @@ impl<'a> LiveInjector<'a> {
         Ok(found)
     }
 
-    /// Waits until each target has its pods: an earlier fault may have taken the only one.
+    /// Finds the pods for each target. This may have to wait, because an earlier fault may have taken down the only
+    /// matching pod.
     async fn find(&self, index: usize, targets: &Targets, taken: &[Victim]) -> Result<Vec<Victim>, Error> {
         let ctx = self.experiment.ctx;
         let mut found: Vec<Victim> = Vec::new();
@@ -170,8 +172,8 @@ impl<'a> LiveInjector<'a> {
         Ok(found)
     }
 
-    /// Whether the fault can hit this pod: no other active fault has taken the pod, and its node may be disturbed if
-    /// the fault needs that.
+    /// Whether the fault can hit this pod. No conflicting fault may be active on the pod or its node. A crash or a
+    /// pause needs a running container, and a fault on nodes needs a node that Gauntlet may disturb.
     fn can_hit(&self, index: usize, victim: &Victim) -> bool {
         let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
         let this_fault = &self.step.faults[index].fault;

@@ -2,7 +2,7 @@
 //! the clients' histories to the judge.
 //!
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
-//! - `running`: the clients and their control
+//! - `running`: the state that an experiment's steps share, such as the clients
 //! - [`placeholders`]: expands a step with a placeholder, such as `$all`, into *turns*: copies with real names
 //! - `turn`: runs one step, from its first fault to the recovery; `step_settings`: how a step is worded and judged
 //! - `actions`: what a test does and checks; `reversals`: reverts the changes that actions have made

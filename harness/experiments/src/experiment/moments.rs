@@ -12,7 +12,7 @@ pub enum Moment {
     /// No fault is injected yet.
     #[default]
     Before,
-    /// The faults that begin at once are proven.
+    /// The faults at the start of the step are injected, and are proven to be in effect.
     Injected,
     Healed,
     /// The recovery has been checked.
@@ -133,12 +133,14 @@ impl Announcer {
 }
 
 impl Moments<'_> {
-    /// Waits until the faults are proven. They last until the check waits again or returns.
+    /// Waits until the faults are proven to be in effect. The faults then stay in place until this check waits for a
+    /// later moment or returns.
     pub async fn injected(self) -> Result<(), Stop> {
         self.reach(Moment::Injected).await
     }
 
-    /// Waits until the faults are healed. The recovery is judged once the check waits again or returns.
+    /// Waits until the faults are healed. The step does not judge the recovery until this check waits for a later
+    /// moment or returns.
     pub async fn healed(self) -> Result<Times, Stop> {
         self.reach(Moment::Healed).await.map(|()| self.state.borrow().times)
     }

@@ -21,7 +21,7 @@ pub(super) async fn primaries(
 ) -> Result<Vec<String>, String> {
     let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
-    // Where nothing changes the roles, the primary stays in the store's first workload.
+    // If the store has no failover, its primary is always in the store's first workload.
     let is_fixed = |store: &Store| {
         replicated::election(ctx.overlay_contract(), store).is_none_or(|election| election == Election::None)
     };
@@ -59,7 +59,7 @@ async fn sentinels(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -
 pub(super) struct VictimSearch<'a> {
     pub experiment: &'a RunningExperiment<'a>,
     pub seed: Seed,
-    /// The victims of the fault that a `same-pod` names.
+    /// For a `same-pod` target, the pods that the earlier fault has hit.
     pub earlier: Vec<Victim>,
     /// Whether the fault can hit a pod.
     pub is_free: &'a (dyn Fn(&Victim) -> bool + Sync),

@@ -29,7 +29,7 @@ findings! {
 
 pub(super) struct Run<'a, 's> {
     pub experiment: &'a RunningExperiment<'a>,
-    /// The experiment as its file has it, for this subject alone.
+    /// The experiment as written in its file, restricted to the current subject, such as one store.
     pub entry: &'a Schedule,
     /// The id of the promise that the system recovers.
     pub promise: &'a str,
@@ -48,7 +48,7 @@ impl Run<'_, '_> {
     /// Returns whether the system has recovered from the last step that was taken.
     ///
     /// # Errors
-    /// Clients or faults could not be handled. The engine heals what is left.
+    /// An error occurred while running the clients or the faults. The engine heals any faults that are still in place.
     pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
         let Self { experiment, entry, .. } = self;
         let announcer = Announcer::default();
@@ -80,7 +80,8 @@ impl Run<'_, '_> {
         let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
         self.take_in_order(steps).await?;
         if self.entry.impact == Impact::ZeroDowntime || !self.entry.services.is_empty() {
-            // The limits also cover what the last step has set in motion, such as a rollout.
+            // The clients' limits also apply to the aftermath of the last step, such as a rollout that it started, so
+            // wait for the steady state.
             self.enter_steps();
             ctx.wait_for_steady_state(self.steady_within()).await.ok();
             fleet.progress(SERVED, SERVED_WITHIN).await?;
@@ -188,8 +189,8 @@ impl Run<'_, '_> {
         Ok(Some(match ending {
             None => Next::End { is_steady: false },
             Some(ending) if !ending.is_healthy_again => {
-                // The failure may be an expected one that lets the run pass, so say that the remaining steps were not
-                // run.
+                // If this failure is listed as expected, the run can still pass. Tell the user that the remaining steps
+                // were not run.
                 if has_more {
                     experiment.ctx.remark(StepsLeftOut { after: turn.settings.situation.after() });
                 }

@@ -1,4 +1,5 @@
-//! The clients of an experiment, from their control to the judgement of their histories.
+//! The state of a running experiment. It holds the clients from their control (a baseline period without faults) until
+//! their histories are judged.
 
 use super::reversals::Reversals;
 use crate::drain::watch::Watcher;

@@ -44,8 +44,8 @@ pub struct StepSettings {
     pub limits: Vec<StatedLimits>,
     /// The names of the pods that were chosen in advance as each fault's target, by the index of the fault.
     pub victims: BTreeMap<usize, Vec<String>>,
-    /// Whether a fault without a target or a proven effect ends only the step's injections, and not the whole
-    /// experiment.
+    /// What happens if a fault finds no target or has no proven effect. If `true`, only the step's remaining faults are
+    /// skipped. If `false`, the whole experiment ends.
     pub may_skip_faults: bool,
 }
 
@@ -65,8 +65,8 @@ impl StepSettings {
         }
     }
 
-    /// Applies the contract's objective to a drain. Its limits for clients are those of a healthy system, and so do not
-    /// apply while a member is down.
+    /// Applies the contract's drain objective to the step. The objective's limits for clients assume a healthy system,
+    /// so they are not applied to a drain that begins with a member down.
     pub(super) fn keep_to(&mut self, objective: &Drain) {
         if self.situation == DRAINED {
             let allowed = objective.unavailable_at_most.iter();

@@ -78,7 +78,7 @@ impl Turn<'_> {
     /// Takes a step that names no checks.
     ///
     /// # Errors
-    /// Clients or faults could not be handled. The engine heals what is left.
+    /// An error occurred while running the clients or the faults. The engine heals any faults that are still in place.
     pub async fn take(&self) -> Result<Option<Ending>, Error> {
         self.take_with(&Announcer::default()).boxed().await
     }
@@ -95,8 +95,8 @@ impl Turn<'_> {
         }
         experiment.fleet.enter(settings.situation.clone(), settings.limits.clone());
         if self.number > 0 {
-            // Wait for a success in this step. An outage counts from the last success, which would otherwise lie in the
-            // previous step.
+            // Wait until the clients have had a successful operation in this step. An outage is measured from the last
+            // success, which would otherwise be in the previous step.
             experiment.fleet.progress(1, SERVED_WITHIN).await?;
         }
         let injected = self.inject_and_heal(checks).boxed().await?;
@@ -113,11 +113,12 @@ impl Turn<'_> {
         Ok(Some(Ending { is_healthy_again, injections_us: injected.injections_us }))
     }
 
-    /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.
+    /// Starts the probe pods, whose connections show that the faults are in effect. Returns the DNS probe pod, if any,
+    /// which the caller must remove afterwards.
     async fn start_probe_pods(&self) -> Result<Option<ToolPod<'_>>, Error> {
         let ctx = self.experiment.ctx;
         let faults = || self.step.faults.iter().map(|timed| &timed.fault);
-        // A client on another node has to see that a node stops responding.
+        // Proving a node outage needs a client pod on another node, which sees that the node stops responding.
         if ctx.endpoints.is_empty() && faults().any(Fault::is_node_outage) {
             ToolPod::client(ctx, &Client::Services).await?;
         }

@@ -82,8 +82,8 @@ async fn drain(experiment: &RunningExperiment<'_>, settings: &StepSettings, node
     Ok(is_empty)
 }
 
-/// Evicts pods until every PDB refuses, and returns whether the evicted pods have come back. Evictions that the API has
-/// granted need no further proof.
+/// Evicts pods until every PDB refuses, and returns whether the evicted pods have come back. Unlike other faults, this
+/// one needs no proof of its effect: the API's answers show that the pods were evicted.
 async fn exhaust(experiment: &RunningExperiment<'_>) -> Result<bool, Error> {
     Box::pin(exhaust_pdbs(experiment.ctx, &experiment.quorums)).await?;
     let mut returns = experiment.ctx.results();

@@ -18,8 +18,8 @@ pub fn owns_nodes(ctx: &ScenarioContext) -> bool {
     ctx.cluster().capabilities().contains(&Capability::StopNode)
 }
 
-/// Starts the pod whose connections prove [`unresolved`]. The system's own pods are unsuitable: they may be replaced,
-/// or a policy may block their DNS over TCP.
+/// Starts the pod whose connections show that the [`unresolved`] fault is in effect. The system's own pods are
+/// unsuitable: they may be replaced, or a NetworkPolicy may block their DNS queries over TCP.
 ///
 /// # Errors
 /// The pod does not start.
@@ -56,7 +56,8 @@ pub(super) async fn unresolved(ctx: &ScenarioContext) -> Result<DisturbTraffic, 
     if servers.items.is_empty() {
         return Ok(refused(nodes.clone(), anywhere).proven_between(nodes, address));
     }
-    // Rules that are installed in the DNS pods apply to a new pod from its very first query.
+    // Install the traffic rules in the DNS server pods. There they also block the very first query of a pod that starts
+    // later.
     let snapshot = ctx.view().snapshot();
     let of_workers = snapshot.nodes.iter().filter(|node| workers.contains(&node.name_any()));
     let blocks = of_workers.filter_map(|node| node.spec.as_ref()?.pod_cidr.clone()).map(Party::address).collect();

@@ -36,7 +36,8 @@ pub(super) fn damaged(
     Ok(faults)
 }
 
-/// Records a gap if the proof of the healing says that a member has kept its damaged files.
+/// Records a gap in test coverage if a member still has its damaged files after the fault was healed. The clients may
+/// never have read the damaged data.
 pub fn record_kept_damage(ctx: &ScenarioContext, healing: &Proof) {
     if let Proof::Shown(finding) = healing
         && let Some(DamageStays { pod }) = finding.read()

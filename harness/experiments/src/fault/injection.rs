@@ -21,14 +21,14 @@ impl Injection {
 /// The work that follows the injection of some faults, such as the evictions of a drain. The fault lasts until its work
 /// is done.
 pub enum Work {
-    /// These cordoned nodes are emptied.
+    /// Evict the pods from these cordoned nodes.
     Evictions(Vec<String>),
-    /// Every PDB is used up.
+    /// Evict pods until every PDB refuses a further eviction.
     Exhaustion,
-    /// The deployed release comes up again.
+    /// Wait until the deployed release is up again.
     Release,
-    /// The next release takes its place, and comes up.
+    /// Make the next release the deployed release, and wait until it is up.
     Upgrade,
-    /// A Job runs to its end. It may fail, since other faults may be in place.
+    /// Wait until this Job has finished. The Job is allowed to fail, since other faults may be in place.
     Job { namespace: String, name: String },
 }

@@ -26,14 +26,15 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     ctx.prepare_release(release).await?;
     let policies: Vec<Value> =
         release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned().collect();
-    // Admit the clients together with the release's own policies.
+    // The new release's NetworkPolicies might block Gauntlet's clients, so the upgrade also applies policies that allow
+    // their traffic.
     let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.overlay_contract(), &release.objects)].concat();
     let upgrade = ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies));
     Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
 }
 
-/// Waits until the previous step's terminating pods are gone. Called before a rolling restart, so that their shutdown
-/// is not mistaken for a reason to tolerate errors during the restart.
+/// Waits until the previous step's terminating pods are gone. Called before a rolling restart, because errors during
+/// the restart might otherwise be attributed to those pods, and be tolerated.
 pub async fn await_old_pods(ctx: &ScenarioContext) {
     let are_gone = |snapshot: &Snapshot| {
         let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
@@ -95,8 +96,9 @@ pub fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
     }
 }
 
-/// Whether the previous release's pods are expected to keep serving. A single replica with `Recreate` is exempt, since
-/// two pods usually cannot share its volume; so is a Deployment owned by an operator, which would revert it.
+/// Whether the old pods are expected to keep serving while a new release starts. This is not expected of a single
+/// replica with the `Recreate` strategy, since two pods usually cannot share its volume. A Deployment that an operator
+/// owns is also excluded, since the operator would revert the release.
 pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
     let Some(spec) = &deployment.spec else { return false };
     let recreates = spec.strategy.as_ref().is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"));
@@ -108,7 +110,7 @@ pub fn keeps_old_pods(deployment: &v1::Deployment) -> bool {
 /// Whether the workload's controller replaces its pods automatically.
 pub(crate) fn rolls(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
     match workload.kind.as_str() {
-        // A paused Deployment does not complete its restart, which is a finding.
+        // A paused Deployment is included on purpose: its restart never completes, and Gauntlet reports that.
         "Deployment" => true,
         "StatefulSet" => {
             let object = find(&snapshot.stateful_sets, (&workload.namespace, &workload.name));
@@ -134,7 +136,7 @@ mod tests {
         for (replicas, strategy, paused, expected) in [
             (1, "RollingUpdate", false, true),
             (1, "Recreate", false, false),
-            // Several replicas exist so that one stays available.
+            // With several replicas, one is expected to stay available, even with `Recreate`.
             (3, "Recreate", false, true),
             (3, "RollingUpdate", true, false),
             (0, "RollingUpdate", false, false),

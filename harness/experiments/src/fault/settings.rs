@@ -11,7 +11,7 @@ use gauntlet_core::manifests::quantity;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The value of a fault's key.
+/// The settings of a fault: the YAML value after its key, such as `web` in `kill: web`.
 pub(super) trait Settings {
     /// The targets that the fault hits, if it names any.
     fn targets(&self) -> Option<&Targets> {

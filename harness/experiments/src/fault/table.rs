@@ -12,7 +12,7 @@ pub enum Hits {
     Other,
 }
 
-/// What is known of a fault without a cluster.
+/// The static properties of a fault, which do not depend on a cluster.
 #[derive(Clone, Copy)]
 pub struct Kind {
     pub hits: Hits,

@@ -16,8 +16,8 @@ fn parties(victims: &[Victim]) -> Vec<Party> {
     victims.iter().map(|victim| Party::pod(&victim.workload.namespace, victim.pod.name_any())).collect()
 }
 
-/// The workloads whose new pods join one side of a partition. These are the workloads that the side targets with `all`,
-/// unless they have a pod on the opposite side.
+/// The workloads whose pods are added to one side of a network partition if they start during the fault. These are the
+/// workloads that `side` targets with `all`, except those that also have a pod on the opposite side.
 fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Result<Vec<WorkloadRef>, Error> {
     let names = side.0.iter().filter(|target| matches!(target, Target::All(_))).filter_map(Target::workload);
     let mut workloads: Vec<WorkloadRef> = names.map(|name| victims::workload(ctx, name)).collect::<Result<_, _>>()?;
@@ -49,8 +49,8 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
     peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
 }
 
-/// Partitions the victims from their peers: the other members, and what those call, such as the etcd that holds a
-/// primary's lease.
+/// Partitions the victims from their peers. The peers are the store's other members and the workloads that the store
+/// calls, such as the etcd that holds a primary's lease.
 pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
     let store_workloads = with_peers(ctx, victims);

@@ -78,7 +78,7 @@ pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error>
     found.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))
 }
 
-/// The store whose data the workload's pods have.
+/// The store that keeps its data in this workload's pods, if there is one.
 pub fn store_of<'a>(ctx: &'a ScenarioContext, workload: &WorkloadRef) -> Option<&'a Store> {
     let deployment = ctx.overlay_contract();
     deployment.workload(&workload.name).filter(|entry| entry.namespace.value == workload.namespace)?;

@@ -20,7 +20,8 @@ pub(super) async fn filled(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> 
     Ok(faults)
 }
 
-/// The provisioned volumes of all pods of a workload, by their PVCs. Replicas fill up together.
+/// The names of a workload's dynamically provisioned volumes, by the names of their PVCs. All pods are included,
+/// because in production the volumes of replicas fill up at the same time.
 ///
 /// # Errors
 /// A PVC cannot be read.

@@ -18,7 +18,7 @@ pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> 
     Placement::current(ctx).most_disruptive_group(groups, |_| false)
 }
 
-/// As [`most_disruptive`], but a group without which a store cannot fail over comes first.
+/// Like [`most_disruptive`], but prefers a group whose loss would leave a store unable to fail over.
 pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
@@ -38,7 +38,7 @@ struct Placement {
     irreplaceable: Nodes,
     /// One entry per Service with several replicas.
     services: Vec<Nodes>,
-    /// One entry per workload with several pods, since workers have no Service.
+    /// One entry per workload with several pods. This also covers workloads without a Service, such as queue workers.
     workloads: Vec<Nodes>,
     /// Pods whose volumes are bound to their node.
     bound: Nodes,

@@ -4,8 +4,8 @@ use gauntlet_cluster::apply::name_of;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The paths of the innermost fields that differ, each beginning with `path`.
-/// A list that changes its length is one field.
+/// The paths of the innermost fields that differ, each beginning with `path`. If the length of a list has changed, the
+/// whole list is reported as one field.
 pub fn changed_fields(path: &str, old: &Value, new: &Value) -> Vec<String> {
     match (old, new) {
         _ if old == new => vec![],
@@ -22,8 +22,8 @@ pub fn changed_fields(path: &str, old: &Value, new: &Value) -> Vec<String> {
     }
 }
 
-/// Whether an object is new or differs, such as a ConfigMap or the Job of a migration.
-/// Such a release is tested even if it changes no workload.
+/// Whether the release `after` adds or changes any object. Such a release is tested even if it changes no workload, but
+/// only a ConfigMap or a migration Job, for example.
 pub fn changes_anything(before: &[Value], after: &[Value]) -> bool {
     let is_same = |old: &Value, new: &Value| name_of(old) == name_of(new) && changed_fields("", old, new).is_empty();
     after.iter().any(|new| !before.iter().any(|old| is_same(old, new)))

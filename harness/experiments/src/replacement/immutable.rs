@@ -6,10 +6,11 @@ use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_core::words::{is, list};
 use serde_json::Value;
 
-/// The API has no code for these refusals, only its wording.
+/// Phrases that identify a refusal to change an immutable field. The API has no specific error code for that.
 const WORDINGS: [&str; 4] = ["immutable", "may not change", "cannot change", "updates to "];
 
-/// The mutable fields of the kinds for which the API's refusal names the whole `spec`.
+/// For these kinds, the API's refusal names the whole `spec`. The listed fields are mutable, so they cannot be the
+/// cause.
 const MUTABLE: [(&str, &[&str]); 2] = [
     (
         "StatefulSet",

@@ -1,5 +1,5 @@
-//! A client that starts after a release, and so takes a store's credentials as a new pod would.
-//! Running clients keep the credentials from before, which may work when the new ones do not.
+//! Tests stores with a client that starts after a release, and therefore reads the current credentials, as a new pod
+//! would. Clients that were already running keep the old credentials, which may still work when the new ones do not.
 
 use gauntlet_backups::dataset::TestDataset;
 use gauntlet_clients::{Fleet, SERVED_WITHIN};
@@ -34,7 +34,8 @@ const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
 const RECONNECTS_WITHIN: Duration = Duration::from_secs(10);
 
-/// Whether the test dataset stays apart from the system's data. Test messages would go into the system's own streams.
+/// Whether test data can be written to the store separately from the application's data. That is not so for a message
+/// broker, where test messages would go into the application's own streams.
 pub fn has_own_dataset(store: &Store) -> bool {
     !matches!(driver::for_store(store).model(), Model::Messages | Model::Deliveries)
 }
@@ -83,7 +84,8 @@ pub async fn check_access<'a>(
     let client = connect(ctx, store).await?;
     let lost = |message: &String| AccessLost { changed: changed.to_vec(), message: message.clone() }.into();
     let input = StepResult::new(check, client.as_ref().err().map(lost));
-    // A pod whose probes time out on a busy machine is taken out of its Service.
+    // On an overloaded machine, probes may time out and take a pod out of its Service. Do not blame the release for
+    // that.
     let members = Members::new(ctx, store)?;
     let pods: BTreeSet<String> = members.names().into_iter().collect();
     for result in ctx.judge(&Default::default(), &input).results {

@@ -1,4 +1,5 @@
-//! Pods that keep old settings: a release has changed a ConfigMap or Secret that they read, and has not replaced them.
+//! Finds pods that keep old settings: a release has changed a ConfigMap or Secret that the pods read, but has not
+//! restarted the pods.
 
 use super::configuration::Configuration;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -182,7 +183,7 @@ fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
     overriding_names.filter_map(|name| name.strip_prefix(import["prefix"].as_str().unwrap_or_default())).collect()
 }
 
-/// The mounts of a volume that may miss a change, each with its `subPath`.
+/// The mounts of a volume through which a pod may not see a changed file, each with its `subPath`.
 fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)> {
     let mut found = Vec::new();
     let mut running_readers = 0;
@@ -202,7 +203,8 @@ fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)>
     match running_readers {
         0 if is_read_at_start => found.push((KeyUse::InitContainer, None)),
         1 => found.push((KeyUse::Volume, None)),
-        // A second container usually watches the files and makes the first reload them.
+        // If several running containers mount the volume, one is usually a sidecar that watches the files and makes the
+        // application reload them.
         _ => {}
     }
     found

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Half of the time limit of an experiment.
+/// The longest time that an action may wait: half of the time limit of an experiment.
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(1800);
 
 /// Why the action cannot be taken, whatever the deployment is.

@@ -82,7 +82,8 @@ async fn watch(
     last_result.map_err(|why| Error::harness(format!("cannot watch {}: {why}", description(&selection.object))))
 }
 
-/// Applies a watch event. Returns whether `objects` is complete, which it is not during a list.
+/// Applies a watch event to `objects`. Returns `false` while the watcher is still listing the objects, because
+/// `objects` is incomplete until the list ends.
 fn update(objects: &mut Objects, event: Event<DynamicObject>) -> bool {
     match &event {
         Event::Init => objects.clear(),

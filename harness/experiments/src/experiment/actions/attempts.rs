@@ -16,8 +16,8 @@ pub(super) type ActionResult = Result<(), String>;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Runs the attempts. Each attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that
-/// time ran out.
+/// Runs the attempts. Each attempt gets the whole `timeout`. Otherwise the last attempt would be cut short, and would
+/// report a timeout instead of the real problem.
 pub(super) async fn repeat<'a>(
     retry_limits: RetryLimits,
     attempt: impl Fn() -> BoxFuture<'a, Result<ActionResult, Error>>,

@@ -107,7 +107,8 @@ async fn exec_in(
         ContainerRef { namespace: &victim.workload.namespace, pod: &victim.pod.name_any(), container: &container };
     let argv: Vec<&str> = exec.command.iter().map(String::as_str).collect();
     match exec::exec(experiment.ctx.access(), container_ref, &argv, within).await {
-        // Without an exit code, an expectation such as `{$not: 0}` would pass for a program that the image lacks.
+        // The code -1 means that the command did not start. Fail here, since an expectation such as `{$not: 0}` would
+        // otherwise pass for a program that the image lacks.
         Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
         Ok(output) => {
             log(experiment, &exec.command, &output).await?;
@@ -161,7 +162,8 @@ async fn learn_new_secrets(ctx: &ScenarioContext) -> Infallible {
     let watch = |api| watcher(api, watches()).default_backoff().touched_objects().boxed();
     let mut secrets = select_all(apis.into_iter().map(watch));
     while let Some(secret) = secrets.next().await {
-        // A watch that fails is repeated, and the Secrets are listed once more before an output is written.
+        // Watch errors can be ignored: the watcher retries, and `log` lists the Secrets again before it writes any
+        // output.
         ctx.redactor.learn(secret.map(|secret| json!(secret)).iter());
     }
     std::future::pending().await
@@ -176,7 +178,7 @@ fn namespaces(ctx: &ScenarioContext) -> BTreeSet<String> {
 fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor) -> ActionResult {
     let mut expected = expected.cloned().unwrap_or_default();
     expected.exit_code.get_or_insert(json!(0));
-    // A block scalar of YAML ends with a line break.
+    // Trim the expected text, because a YAML block scalar ends with a line break.
     for text in [&mut expected.stdout, &mut expected.stderr].into_iter().flatten() {
         *text = text.as_str().map_or(text.clone(), |text| text.trim_end().into());
     }
@@ -193,7 +195,8 @@ fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor
     })
 }
 
-/// The last lines of each output that has any. Very long lines are only in the log.
+/// The last lines of stdout and of stderr, omitting an empty stream. A very long line is replaced by `…`, and appears
+/// in full only in the log.
 fn tail(output: &Output) -> String {
     let section = |(name, text): (&str, &String)| {
         let lines: Vec<&str> = text.trim_end().lines().collect();

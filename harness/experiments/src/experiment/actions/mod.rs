@@ -1,4 +1,4 @@
-//! Takes one action of a test, and records its result with the file and the line.
+//! Performs one action of a test, and records its result. A failure names the action's file and line.
 //!
 //! - `objects`: finds the objects on the cluster that an object in the test file selects
 //! - `changes`: `apply`, `patch`, `scale` and `delete`; `assertions`: `assert` and `error`
@@ -84,8 +84,8 @@ pub(super) async fn take(
     Ok(ctx.check_step(&check, ending.map_err(failure)))
 }
 
-/// Adds a remark that names the step if a wait in a user's file has failed. The wait's own results name only pods and
-/// clients.
+/// If a wait in a user's test file has failed, adds a remark with the file and line of the step. The results of the
+/// wait itself name only pods and clients. Returns `has_passed` unchanged.
 pub(super) fn remark_if_failed(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
     if !has_passed && !experiment.is_built_in {
         experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });

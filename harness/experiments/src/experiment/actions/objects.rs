@@ -93,7 +93,8 @@ pub(super) fn default_namespace(ctx: &ScenarioContext) -> &str {
     ctx.workloads.first().map_or("default", |workload| &workload.namespace)
 }
 
-/// The `apiVersion` and the scope of a kind. Without a `version`, the core group comes first.
+/// The `apiVersion` and the scope of a kind. If no `version` is given and several API groups have the kind, the core
+/// group is preferred.
 fn kind(kinds: &Discovery, name: &str, version: Option<&str>) -> Result<(String, Scope), Error> {
     let groups = kinds.groups_alphabetical();
     let served = groups.iter().flat_map(|group| match version {
@@ -110,7 +111,8 @@ fn kind(kinds: &Discovery, name: &str, version: Option<&str>) -> Result<(String,
     })
 }
 
-/// The object's labels as a label selector. A label whose value is an operator is left out, and is matched later.
+/// The object's labels as a label selector. A label whose value is an operator, such as `{$matches: ...}`, cannot be
+/// part of a selector. It is left out here, and is compared after the objects are fetched.
 fn labels(object: &Value) -> String {
     let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
     let pair = |(key, value): (&String, &Value)| match value {

@@ -16,10 +16,10 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The time for starting the agent, on top of that for the response.
+/// Extra time for starting Gauntlet's agent in the client pod, in addition to the timeout for the response.
 const OVERHEAD: Duration = Duration::from_secs(20);
 
-/// An attempt that is repeated waits at most this long, so that one lost packet does not use up the `timeout`.
+/// With `retry`, each attempt waits at most this long, so that one lost packet does not use up the whole `timeout`.
 const ONE_OF_SEVERAL_WITHIN: Duration = Duration::from_secs(10);
 
 pub(super) async fn send(ctx: &ScenarioContext, http: &Http, retry_limits: RetryLimits) -> Result<ActionResult, Error> {

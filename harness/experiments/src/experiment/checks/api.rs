@@ -41,7 +41,7 @@ pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop
 pub async fn controllers_catch_up(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let workloads = turn.workloads()?;
     moments.injected().await?;
-    // The view is frozen: it shows the state from just before the outage.
+    // The API server is down, so the cached view still shows the state from just before the outage.
     let snapshot = turn.experiment.ctx.view().snapshot();
     let is_complete = |workload: &WorkloadRef| {
         let ready = workload.pods(&snapshot).filter(|pod| is_ready(pod)).count();

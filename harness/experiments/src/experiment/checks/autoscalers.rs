@@ -9,8 +9,8 @@ use futures::future::{join_all, select_all, try_join_all};
 pub async fn scales_out(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let targets = autoscaler::measured(ctx, &turn.workloads()?).await?;
-    // Start the histories before the load, since an autoscaler has already added pods by the time that the load is
-    // proven.
+    // Start recording the replica counts before the load is injected. By the time the load is confirmed to be in
+    // effect, an autoscaler has already added pods.
     let watched: Vec<_> = targets.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
     let follow: Vec<_> = watched.iter().map(|(_, history)| Box::pin(history.follow(ctx.view()))).collect();
     let observe = async {

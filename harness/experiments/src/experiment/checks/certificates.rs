@@ -42,7 +42,7 @@ findings! {
 /// a program may check its files only occasionally.
 const SERVED_WITHIN: Duration = Duration::from_secs(120);
 
-/// The renewal of each Secret whose certificate a port presents.
+/// One renewal fault for each mutable Secret that holds a certificate which some port presents.
 pub(in crate::experiment) async fn renewals(ctx: &ScenarioContext) -> Result<Result<Vec<Fault>, Finding>, Error> {
     let files = servers::find(ctx).await?.into_iter().map(|server| server.file);
     let names: BTreeSet<String> = files.filter(|file| !file.is_immutable).map(|file| file.secret).collect();
@@ -52,8 +52,8 @@ pub(in crate::experiment) async fn renewals(ctx: &ScenarioContext) -> Result<Res
     })
 }
 
-/// The limits for clients during a renewal. Even a single pod must keep serving, unless a documented procedure restarts
-/// it.
+/// The limits on unavailability during a renewal. Even a Service with a single replica must keep serving, unless the
+/// contract has a renewal procedure, which may restart the pod.
 pub(super) fn limits(ctx: &ScenarioContext, promise: &str) -> Vec<StatedLimits> {
     let has_procedure = ctx.overlay_contract().entries::<Renewal>().next().is_some();
     let single = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas == 1 && !has_procedure);
@@ -67,7 +67,8 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     };
     let mut servers = servers::find(ctx).await?;
     servers.retain(|server| is_renewed(&server.file.secret));
-    // Each documented procedure has to work alone, and so gets a renewal of its own.
+    // Each renewal procedure in the contract must work without the others, so the step is repeated once for each
+    // procedure.
     let procedures: Vec<&Renewal> = ctx.overlay_contract().entries().collect();
     let procedure = procedures.get(usize::from(turn.attempt - 1));
     if procedures.len() > usize::from(turn.attempt) {
@@ -154,7 +155,8 @@ impl Presented {
         let secret = self.secret.clone();
         let finding =
             OldCertificate { secret, port: self.port, pods: self.behind.clone(), after_us: micros(self.after) };
-        // A server may reload only if its own certificate has changed.
+        // If only the rest of the chain has changed, just warn: some servers reload only when their own certificate
+        // changes.
         if self.is_reissued { self.check.failed(finding) } else { self.check.warning(finding) }
     }
 }

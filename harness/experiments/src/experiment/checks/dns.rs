@@ -22,7 +22,7 @@ findings! {
 
 const START_WITHIN: Duration = Duration::from_secs(60);
 
-/// Waits until each workload that has lost a pod has a new one in which a container has begun to run.
+/// Waits until each workload that has lost a pod has a replacement pod with at least one started container.
 pub async fn new_pods_start(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let before = ctx.view().snapshot();

@@ -25,8 +25,8 @@ pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
     Ok(!charts.is_empty())
 }
 
-/// Uninstalls the charts, in the reverse order of their installation. After a failure they stay installed, so that the
-/// failure can be diagnosed.
+/// Uninstalls the charts, in the reverse order of their installation. If any check has failed, the charts stay
+/// installed, so that the failure can be diagnosed.
 pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
     if ctx.results().iter().any(CheckResult::is_failed) {
         return Ok(());

@@ -1,9 +1,9 @@
 //! Checks that stores keep their data when all nodes with their members lose power at once. If only one member lost
 //! power, the other members would still have the data that it had not synced to disk.
 //!
-//! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
-//! less than a store may lose, the nodes are powered off again, since a store that never syncs would be
-//! indistinguishable from one that does.
+//! The kernel eventually writes unsynced data to disk too, so a power loss may happen to lose very little. A store that
+//! never syncs would then look as safe as one that does. A Gauntlet pod therefore measures how much unsynced data was
+//! lost. If that is less than a store is allowed to lose, the nodes are powered off again.
 
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
@@ -48,12 +48,12 @@ const MARGIN: Duration = Duration::from_secs(2);
 const OPERATIONS_BEFORE_LOSS: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
-/// Successes that show that a store serves again.
+/// How many client operations must succeed to show that a store is serving again.
 const MIN_SUCCESSES: u64 = 30;
 
 /// The name of the pod and the PVC that measure how much unsynced data is lost.
 const UNSYNCED: &str = "unsynced";
-/// The name of the note in which that pod reports the loss.
+/// The name of the file in which the measuring pod reports the loss. This module calls that file the "note".
 const LOSS_NOTE: &str = "lost";
 
 /// Time for the measuring pod's node to restart.
@@ -105,8 +105,8 @@ async fn follow(
     ctx.note(format!("a disk lost the unsynced writes of the last {} ms", loss.lost_us / 1000));
     let loss = loss.before(times.injected_us);
     if !moments.recovered().await? {
-        // Keep waiting for the stores' clients. The failed recovery may have given the client of a stream less time
-        // than this check allows a store.
+        // The recovery check has failed, but it may have waited less for a stream's client than this check allows. Keep
+        // waiting for the stores' clients.
         fleet.await_service_of(is_store, MIN_SUCCESSES, turn.settings.recovers_within).await?;
     } else if !turn.is_last_attempt() && !stores.iter().all(|store| loss.is_conclusive(store.may_lose)) {
         ctx.note("disks lost almost no unsynced data: powering off again");
@@ -114,7 +114,7 @@ async fn follow(
         return Ok(());
     }
     let window = TimeWindow { from_us: times.injected_us, to_us: now_us() };
-    // No client can be served without power.
+    // Extend the limit by the time that the nodes were powered off, since no client could be served then.
     let without_power = times.first_healed_us.saturating_sub(times.injected_us).div_ceil(1_000_000);
     let limit = turn.settings.recovers_within + Duration::from_secs(without_power);
     stores.iter().for_each(|store| judge(turn, store, loss, (window, limit)));
@@ -185,7 +185,8 @@ fn pvc_of(pod: &Arc<Pod>) -> Option<(String, String)> {
     Some((pod.metadata.namespace.clone()?, pvc.claim_name.clone()))
 }
 
-/// How long clients write before a power loss, so that disks can lose more than any of the stores may.
+/// How long clients write before the power loss. It is long enough for the disks to lose more unsynced data than the
+/// stores are allowed to lose.
 fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
     may_lose.filter(|time| *time < WRITTEN_BACK).max().unwrap_or_default() + MARGIN * 2
 }
@@ -248,8 +249,8 @@ fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, lim
     let client = store.name().to_owned();
     let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
     let check = check.when(turn.settings.situation.clone()).about(Subject::client(&client));
-    // Such a store may lose everything that its client wrote before the power loss. No repetition could be conclusive,
-    // so its check is skipped.
+    // A store that may lose as much as the kernel keeps unsynced may lose everything that its client wrote before the
+    // power loss. Repeating the power loss could never be conclusive, so the check is skipped.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !loss.is_conclusive(store.may_lose) {
         let finding = DisksLostLittle { lost_us: loss.lost_us, allowed_us: micros(store.may_lose) };

@@ -1,5 +1,5 @@
-//! Checks whether a program to which no client writes keeps its files on its PVC, by inspecting the files from the
-//! node.
+//! Checks whether a program keeps its files on its PVC, by inspecting the files from the node. This covers programs
+//! whose storage Gauntlet's clients cannot test by writing data.
 
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
@@ -51,7 +51,7 @@ impl PvcUsage {
     }
 }
 
-/// Where the workloads that have a PVC were seen to keep files, by namespace and name.
+/// For each workload with a PVC, where its pods were seen to keep files. The key is the workload's namespace and name.
 #[derive(Default)]
 struct Pvcs(BTreeMap<(String, String), Usage>);
 
@@ -88,8 +88,8 @@ fn check(ctx: &ScenarioContext, workload: &str) -> Check {
     ctx.check(PVC_USED, USES_PVCS.id).about(Subject::workload(workload))
 }
 
-/// Whether the workload belongs to a store that has a driver. An untestable store whose gap is listed as expected
-/// counts as having no driver.
+/// Whether the workload belongs to a store that Gauntlet has a driver for. A store that cannot be tested counts too,
+/// unless it is listed as expected to be untested.
 fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     let untestable = ctx.unusable_stores().iter().filter(|(store, why)| {
         matches!(why, Unusable::Untestable(_)) && !ctx.is_expected_untested(Subject::store(&store.name.value))
@@ -112,7 +112,7 @@ fn pvc_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
 struct Usage {
     /// Whether the PVC at each path has files.
     pvcs: BTreeMap<String, bool>,
-    /// The files elsewhere that may be data, by directory.
+    /// The new files outside the PVCs that may hold data, by directory.
     elsewhere: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -145,8 +145,8 @@ impl Usage {
     }
 }
 
-/// Whether the path is a temporary file. Directories below `/tmp` may hold real data: Kafka and ZooKeeper keep theirs
-/// there by default.
+/// Whether the path is a temporary file. A file directly in `/tmp` is temporary, but a subdirectory of `/tmp` may hold
+/// real data: Kafka and ZooKeeper keep their data there by default.
 fn is_scratch(path: &str) -> bool {
     let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
     directory.ends_with("/tmp")

@@ -125,8 +125,8 @@ async fn check_dataset(
     ctx.check_input(Dataset { check, read });
 }
 
-/// Writes test data to each store that serves a client, and returns the stores with that data. Nothing is written to a
-/// cache.
+/// Connects a client to each store, and writes test data to the stores that keep data. Returns each store that accepted
+/// the client, with its test data. The data is `None` for caches and message brokers.
 async fn fill<'a>(ctx: &'a ScenarioContext, access: &Check) -> Result<Vec<(&'a Store, Option<Snapshot>)>, Error> {
     let all: Vec<&Store> = ctx.overlay_contract().stores().collect();
     let mut stores = Vec::new();

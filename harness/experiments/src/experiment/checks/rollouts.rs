@@ -36,7 +36,7 @@ pub async fn needs_no_spare_node(ctx: &ScenarioContext, moments: Moments<'_>) ->
     Ok(())
 }
 
-/// Rolls back the Deployments that the step has changed, as an operator would.
+/// Rolls back the Deployments that the step has changed, as `kubectl rollout undo` would.
 pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let changed: Vec<(String, String)> = match &turn.step.faults[0].fault {
@@ -51,8 +51,8 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
         }
     };
     moments.injected().await?;
-    // Collect enough responses first. The release fails at once, and in a smaller sample one failed request would
-    // exceed 1 %.
+    // Let the clients collect enough responses before the rollback. The bad release fails at once, so there would
+    // otherwise be so few requests that a single failure would exceed an error rate of 1 %.
     turn.experiment.fleet.await_services(2 * SERVED).await?;
     for (namespace, name) in &changed {
         let check = ctx.check(ROLLBACK_POSSIBLE, &turn.settings.promise).about(Subject::workload(name));

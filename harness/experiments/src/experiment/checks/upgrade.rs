@@ -72,8 +72,9 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     Ok(())
 }
 
-/// Checks the stores after an upgrade. Running clients keep their old credentials, so new clients try the Secrets that
-/// have `changed`. If a store refuses its running client, its data is not tested.
+/// Checks the stores after an upgrade. Running clients keep their old credentials, so if any Secrets have `changed`, a
+/// new client logs in to each store. If a store now refuses the client that was already running, the store's data is
+/// reported as not tested.
 async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> {
     let ctx = turn.experiment.ctx;
     let stores: Vec<_> = ctx.overlay_contract().stores().filter(|_| !changed.is_empty()).collect();
@@ -86,7 +87,8 @@ async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> 
     Ok(())
 }
 
-/// Names the immutable fields that keep a release from being rolled out. Helm only repeats the API's message.
+/// Reports which immutable fields keep a release from being rolled out. Helm's own error only repeats the API server's
+/// message, which does not name the changed fields.
 async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(), Error> {
     let ctx = turn.experiment.ctx;
     let release = ctx.next_release()?;

@@ -25,7 +25,8 @@ findings! {
 /// The minimum number of kills. Jobs are short, so a single kill interrupts few of them.
 const FEWEST_KILLS: u8 = 3;
 
-/// Successful operations of the client after a kill, so that the workers have jobs again.
+/// How many client operations must succeed after a kill, so that the workers are busy with jobs again before the next
+/// kill.
 const MIN_SUCCESSES: u64 = 50;
 
 /// Checks that an interrupted job is run again. The step is repeated until a kill has interrupted a job.

@@ -21,22 +21,22 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The earliest that any cluster detects a lost node. A Service whose objective allows longer unavailability may still
-/// be down then.
+/// The shortest time in which a cluster detects a lost node. A Service whose objective allows it to be unavailable for
+/// this long is not checked, because it may legitimately still be down.
 const NOTICED_AFTER: Duration = Duration::from_secs(40);
 
 /// Time for endpoint changes to reach other nodes and for in-flight requests to time out, in microseconds.
 const PROPAGATION_US: u64 = 5_000_000;
 
-/// Responses to await from each Service after detection: 15 s worth.
+/// How many responses to wait for from each Service after the loss is detected. This is about 15 s of traffic.
 const ANSWERS: u64 = 300;
 
 /// The timeout for those responses. A Service with all of its pods on the lost node does not respond until the node is
 /// back.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// The share of requests that may fail as noise. If one lost pod in six still receives requests, this limit is
-/// exceeded.
+/// The percentage of requests that may fail as noise. It is low enough to detect a Service that still routes to one
+/// lost pod out of six.
 const FAILED_PERCENT: u64 = 15;
 
 /// A percentage is meaningful only if one worker of the client has sent at least this many requests.
@@ -65,7 +65,7 @@ impl AfterNotice {
         Self { endpoints, window: TimeWindow { from_us, to_us: now_us() } }
     }
 
-    /// Checks that hardly any request failed to Services that had a ready pod all the time.
+    /// For each Service that had a ready pod throughout, checks that hardly any request failed.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
         let kept_a_pod =
             |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);

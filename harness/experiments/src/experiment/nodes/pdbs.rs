@@ -36,7 +36,8 @@ async fn check(ctx: &ScenarioContext, pdb: Pdb<'_>, lost: &[String], situation: 
     let workload = pdb.workload;
     let namespace = workload.namespace.as_str();
     let name = workload.name.as_str();
-    // The answer to an eviction; `None` if the promise lets the API grant it.
+    // Tries a dry-run eviction of a surviving pod. Yields `None` if there is no pod that the promised PDB has to
+    // protect.
     let answer = async || match protected(&pods_of(workload, &ctx.view().snapshot()), lost, pdb.allows) {
         Some(pod) => Ok::<_, Error>(Some((nodes::evict_in_dry_run(ctx.access(), namespace, &pod).await?, pod))),
         None => Ok(None),

@@ -1,5 +1,5 @@
-//! Checks that the pods of a node that does not respond are replaced elsewhere. They survive on a frozen or partitioned
-//! node, so afterwards old and new pods might both keep running.
+//! Checks that the pods of an unresponsive node are replaced on other nodes. On a frozen or partitioned node the old
+//! pods are still alive, so once the node is back, both the old pods and their replacements might keep running.
 
 use crate::placement::pods::node_of;
 use gauntlet_cluster::startup::WorkloadRef;

@@ -8,9 +8,9 @@ use crate::schedule::{Calls, CallsAre, Fault, Step};
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
 
-/// Whether there may be dependencies to test. Client requests can reveal calls that have not been seen so far. Starting
-/// clients just to find those is worthwhile only if the user has chosen the requests, or for a delay, which is not part
-/// of a default run.
+/// Whether there may be dependencies to test. Even if no calls between workloads have been seen yet, traffic from the
+/// clients may reveal some. Starting the clients just for that is worthwhile in two cases: the user has chosen the
+/// requests, or the fault is a delay, which a default run does not include.
 pub async fn may_have_any(ctx: &ScenarioContext, step: &Step) -> Result<Result<(), Finding>, Error> {
     let is_delay = step.calls().any(|calls| matches!(calls.are, CallsAre::Delayed(_)));
     let has_any = is_delay || calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();

@@ -94,7 +94,7 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> 
     })
 }
 
-/// Expands a placeholder that [`at_start`] has left, now that its step is due.
+/// Expands a placeholder that [`at_start`] left unresolved. Called just before the step runs.
 ///
 /// # Errors
 /// The placeholder resolves to nothing, although the deployment has objects of that kind.

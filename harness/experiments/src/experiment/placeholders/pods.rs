@@ -33,9 +33,9 @@ pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -
     Ok(pods.iter().map(|(_, victim)| step.with_targets(|_| vec![victim.target()])).collect())
 }
 
-/// Chooses one pod of each workload that has a controller. For a store this is a replica, which after a restart may
-/// wrongly act as the first member. The pods are chosen before the step, since its other faults may make a store's
-/// members unreachable.
+/// Chooses one pod of each workload that has a controller. For a store, a replica is chosen, because a restarted
+/// replica may wrongly assume that it is the first member of a new cluster. The pods are chosen before the step begins,
+/// since the step's other faults may make a store's members unreachable.
 pub async fn replicas(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let primaries = watch::primaries(ctx).await?;
     let mut targets: Vec<Target> = Vec::new();

@@ -45,8 +45,8 @@ fn turns(
     if turns.is_empty() { Err(reason_if_empty.into()) } else { Ok(turns) }
 }
 
-/// The long-running workloads that have a ready pod. Workloads with a single replica come last, since a fault on such a
-/// workload excuses an outage of its callers.
+/// The long-running workloads that have a ready pod. Workloads with a single replica come last: while such a workload
+/// is down, an outage of its callers is tolerated, which could hide their own failures.
 fn ready_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
     let is_up = |workload: &&WorkloadRef| workload.is_serving() && workload.pods(&snapshot).any(|pod| is_ready(pod));

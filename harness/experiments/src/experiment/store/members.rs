@@ -26,7 +26,8 @@ findings! {
         => format!("no other member of {store} took over from {primary}, so the fault tested no change of the primary");
 }
 
-/// How long the nodes of a cluster may take to learn of a promotion, which its node broadcasts at once.
+/// How long the members of a sharded store may take to learn that a replica was promoted. The promoted member
+/// broadcasts this at once.
 const GOSSIP_DELAY: Duration = Duration::from_secs(3);
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -50,8 +51,8 @@ impl StoreChecks<'_> {
         }
     }
 
-    /// The checks of the status once the fault is healed. Returns whether they passed. Without a new primary, the old
-    /// one has nothing to rejoin.
+    /// Checks the store's status once the fault is healed, and returns whether the checks passed. `primary-rejoins` is
+    /// skipped if no other member became the primary.
     pub(super) async fn check_return(&self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'_>) -> bool {
         let mut have_passed = true;
         for check in turn.checks.clone() {
@@ -134,8 +135,8 @@ impl StoreChecks<'_> {
         }
     }
 
-    /// Keeps the fault in place until a new primary exists, and until the old primary should have stopped accepting
-    /// writes according to its settings. If it has no such setting, two primaries are only a warning.
+    /// Keeps the fault in place until a new primary exists, and until the store's settings say that the old primary
+    /// must have stopped accepting writes. If the store has no such setting, finding two primaries is only a warning.
     async fn provoke_second_primary(
         &self,
         experiment: &RunningExperiment<'_>,
@@ -168,8 +169,8 @@ impl StoreChecks<'_> {
         watch::record(self.ctx(), sampled)
     }
 
-    /// Checks that the store has one primary. A primary that was partitioned or frozen cannot know at once that it was
-    /// replaced.
+    /// Checks that the store has one primary. After a partition or a freeze, two primaries are tolerated for a while,
+    /// because the old primary cannot know at once that it was replaced.
     async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &StoreTurn<'_>) -> bool {
         let condition = Condition::OnePrimary { throughout: turn.targets.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);

@@ -3,8 +3,8 @@
 //!
 //! - `subject`: which stores an experiment is for
 //! - `preconditions`: the checks before the first fault
-//! - `targets`: whom the fault of a step hits
-//! - `members`: the checks of the store's status; `survivors`: of the containers that no fault hits
+//! - `targets`: which members the fault of a step hits
+//! - `members`: the checks of the store's status; `survivors`: the check that the other members keep running
 //! - `service`: the checks of its clients' histories
 
 mod members;
@@ -38,7 +38,7 @@ pub(super) struct StoreChecks<'a> {
     /// The id of the promise that the checks count for.
     promise: &'a str,
     budget: Budget,
-    /// The replicas were shown to have the writes until this time, in microseconds since 1970.
+    /// The replicas are known to have received the writes made before this time, in microseconds since 1970.
     replicated_us: u64,
     /// The step that is about to begin.
     current: Option<StoreTurn<'a>>,
@@ -95,7 +95,7 @@ impl<'a> StoreChecks<'a> {
         Question::new(self.members).check(kind, self.promise).when(turn.targets.situation.clone())
     }
 
-    /// Takes the times for a failover from the settings of the running servers.
+    /// Derives the time limits for a failover from the settings of the running servers.
     fn learn_budget(&mut self, status: &Status) {
         let deployment = self.ctx().overlay_contract();
         if let Some(replicated) = replicated::of(deployment, self.members.store) {
@@ -115,8 +115,8 @@ impl<'a> StoreChecks<'a> {
             return Ok(false);
         };
         settings.situation = targets.situation.clone();
-        // Pass the victims on only if the targets are roles. The injector itself finds a pod that is given by name, and
-        // the Sentinels together with their containers.
+        // Pass the chosen pods to the injector only if the targets are roles, such as `primary`. The injector resolves
+        // the other targets itself: a pod that is given by name, and Sentinels, for which it also needs the container.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
         if step.1.faults.iter().flat_map(|timed| timed.fault.targets()).all(is_by_role) {
             settings.victims.insert(0, targets.victims.clone());

@@ -22,8 +22,8 @@ findings! {
 }
 
 impl StoreChecks<'_> {
-    /// Returns `false`, after recording a result, if the replicas do not follow their primary. Clients might then make
-    /// no progress, and that error would hide the cause.
+    /// Returns `false`, after recording a result, if the replicas do not follow their primary. This is checked before
+    /// the clients start, because clients might hang on such a store, and their error would hide the real cause.
     pub async fn can_start_clients(&self) -> bool {
         let is_asked = self.entry.before.iter().any(|check| check.value == Precondition::ReplicasInSync);
         !is_asked || Question::new(self.members).is_replicating(self.promise).await

@@ -29,7 +29,7 @@ check_kinds! {
 /// How many operations of a client must succeed to show that the client is served again.
 const MIN_SUCCESSES: u64 = 30;
 
-/// How long clients are watched beyond their limit, so that one that is late is noticed.
+/// How long to keep watching the clients after their time limit, so that a client that recovers late is noticed.
 const MARGIN: Duration = Duration::from_secs(10);
 
 impl<'a> StoreChecks<'a> {
@@ -70,7 +70,8 @@ impl<'a> StoreChecks<'a> {
                 let pod = turn.targets.victims.join(", ");
                 let others =
                     fleet.await_service_of(|client| client != pod && client != SERVICES, MIN_SUCCESSES, wait_limit);
-                // The client that is pinned to the member waits long for each response.
+                // The client that is pinned to the partitioned member waits a long time for each response, so wait
+                // separately until it has made enough attempts.
                 tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, wait_limit)).0?;
             }
             // Nothing signals that a leader has noticed the loss of its quorum, so wait for a fixed time. With
@@ -204,8 +205,8 @@ fn in_effect(turn: &StoreTurn<'_>) -> TimeWindow {
     TimeWindow { from_us: turn.times.effective_us, to_us: turn.times.observed_us }
 }
 
-/// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
-/// `host:port` of its first primary.
+/// The operations on the shards whose primary was lost; `None` if there are none. In a client's history, a shard is
+/// identified by the `host:port` of its original primary.
 fn lost_shards(histories: &Histories, client: &str, turn: &StoreTurn<'_>) -> Option<Vec<OperationGroup>> {
     let hit = turn
         .targets

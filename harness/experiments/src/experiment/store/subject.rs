@@ -76,8 +76,8 @@ pub fn pinned_to(store: Option<&Store>, entry: &Schedule) -> Schedule {
     pinned
 }
 
-/// The steps with the store's workload in place of `$store`. Unless a step says otherwise, the time limit for the
-/// steady state is the time that the store's objective allows members for their return.
+/// Returns the steps with `$store` replaced by the name of the store's workload. If the store's objective limits how
+/// long a member may take to rejoin, that limit is the default for each step's recovery time.
 ///
 /// # Errors
 /// The steps cannot be read again, which is a bug.

@@ -26,7 +26,7 @@ pub struct TargetMembers {
     pub situation: Situation,
     /// The pods that the target stands for.
     pub victims: Vec<String>,
-    /// The members that the fault takes: the victims, and for a fault on nodes all members there.
+    /// The members that the fault takes down: the victims or, for a fault on nodes, all members on the victims' nodes.
     pub lost: Vec<String>,
     /// The uids of the victims.
     pub uids: Vec<String>,
@@ -84,7 +84,7 @@ impl TargetMembers {
         Ok(Some(Self { loss, situation: situation(fault, loss, &victims), victims, lost, uids, before }))
     }
 
-    /// The members whose containers end.
+    /// The members whose containers the fault kills.
     pub fn killed(&self) -> &[String] {
         if matches!(self.loss, Loss::Member | Loss::Quorum | Loss::Replacement) { &self.lost } else { &[] }
     }

@@ -82,7 +82,8 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
 #[derive(Serialize, Deserialize)]
 pub struct FailedWrites {
     check: Check,
-    /// Each client is judged alone: the prompt errors of a store must not hide that the application hangs.
+    /// The failures of each client. Clients are judged separately, so that a store that fails promptly does not hide an
+    /// application that hangs.
     clients: Vec<Failures>,
     /// Whether the workload is a store. Any other workload may keep its records somewhere other than its volume.
     is_store: bool,

@@ -1,4 +1,4 @@
-//! Counts the writes that have failed, with an error or without an answer. Pure.
+//! Counts the writes that failed with an error or timed out. This module does no I/O.
 
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 pub struct Failures {
     pub errors: usize,
     pub timeouts: usize,
-    /// The first message of the more frequent kind of failure.
+    /// An example message: that of the first timeout if timeouts outnumber errors, and otherwise that of the first
+    /// error.
     pub example: Option<String>,
 }
 

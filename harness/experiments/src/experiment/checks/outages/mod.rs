@@ -1,4 +1,5 @@
-//! The check of calls that fail for longer than the probes of their callers tolerate.
+//! Checks that a liveness probe does not restart a workload when one of its dependencies is down. The outage lasts
+//! longer than the workload's probes tolerate.
 //!
 //! - `restarts`: how long probes tolerate a failure, and which containers they had killed
 
@@ -47,7 +48,7 @@ findings! {
 const SHORTEST_OUTAGE: Duration = Duration::from_secs(10);
 const LONGEST_OUTAGE: Duration = Duration::from_secs(300);
 
-/// The longest wait for the connections that a silent outage has stalled.
+/// How long to wait at most for stalled connections to resume, after an outage that dropped their packets.
 const RESUME_WITHIN: Duration = Duration::from_secs(30);
 
 /// The calling workload, as it was before the outage of its calls.
@@ -74,13 +75,14 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
     moments.injected().await?;
     tokio::time::sleep(length).await;
     moments.healed().await?;
-    // TCP doubles its retransmission interval, so a stalled connection may resume as long after the outage as the
-    // outage itself lasted. Wait that long to see how the caller handles late responses, since nothing signals that the
-    // last one has arrived.
+    // TCP doubles its retransmission interval, so after an outage of 10 s a stalled connection may need another 10 s to
+    // resume. Wait that long to see how the caller handles late responses. The wait is a fixed time, because nothing
+    // signals that the last response has arrived.
     if turn.step.calls().any(|calls| matches!(calls.are, CallsAre::Unanswered)) {
         tokio::time::sleep(length.min(RESUME_WITHIN)).await;
     }
-    // A caller that recovers only through its liveness probe is restarted after the fault.
+    // Wait for the recovery before counting restarts: the liveness probe may restart a stuck caller even after the
+    // outage has ended.
     moments.recovered().await?;
     for caller in &callers {
         judge(turn, caller, length).await?;
@@ -138,7 +140,7 @@ impl Restarts {
     }
 }
 
-/// Whether an earlier outage of this dependency had its caller restarted.
+/// Whether a liveness probe restarted the caller during an earlier outage of this dependency.
 pub fn was_restarted(ctx: &ScenarioContext, dependency: &Dependency) -> bool {
     let of_caller = ctx.results().into_iter().filter(|result| result.check.subject_name() == dependency.caller.name);
     let mut kills = of_caller.filter_map(|result| result.finding.read::<KilledForDependency>());

@@ -18,8 +18,8 @@ use std::time::Duration;
 /// The exit codes of a process that SIGKILL or SIGTERM has ended.
 const SIGNALLED: [i32; 2] = [137, 143];
 
-/// The time from `now` after which every liveness and readiness probe of the pod has given up,
-/// if all its attempts fail.
+/// How long it takes, from `now`, until every liveness and readiness probe of the pod has reached its failure
+/// threshold, assuming that all probe attempts fail.
 pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     let seconds =
         |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |number| number.max(0) as u64));
@@ -107,8 +107,8 @@ pub fn ended(before: &History, now: &History) -> [Vec<String>; 2] {
     [killed, exited]
 }
 
-/// Whether a liveness probe has got an error status between the two histories.
-/// An overloaded machine does not explain that.
+/// Whether a liveness probe received an HTTP error status between `before` and `now`. Unlike a probe timeout, an error
+/// status cannot be blamed on an overloaded test machine.
 pub fn has_error_status(before: &History, now: &History) -> bool {
     now.iter().any(|(container, now)| {
         before.get(container).is_some_and(|earlier| now.error_statuses > earlier.error_statuses)

@@ -66,8 +66,8 @@ fn sample_until(to_us: u64) -> TimeWindow {
 
 pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let RunningExperiment { ctx, .. } = turn.experiment;
-    // Before the first fault, let the clients run for one sample, so that the control has the same load as the later
-    // samples.
+    // Before the first fault, let the clients run for the length of one sample. The baseline (`control`) is then
+    // measured under the same load as the later samples.
     if turn.number == 0 {
         tokio::time::sleep(SAMPLE_LENGTH).await;
     }
@@ -130,8 +130,8 @@ impl Speeds {
     }
 }
 
-/// Checks that every request ends. The fault lasts until the clients would have given up on a request that began during
-/// it.
+/// Checks that every request ends. The fault is kept in place for longer than the clients' timeout, so that a request
+/// that hangs during the fault times out.
 pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let timeout = turn.experiment.load.timeout.unwrap_or_default();
     moments.injected().await?;
@@ -153,8 +153,8 @@ pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), S
 pub struct DelayedRequests {
     check: Check,
     sample: Sample,
-    /// Whether any request ran into the delay. Reads follow writes, so there are no reads while all writes are waiting,
-    /// and reads from before the delay prove nothing.
+    /// Whether any request began while the delay was in effect. If none did, the check cannot pass. This happens to
+    /// reads: a client reads only after a write, so it sends no reads while all of its writes are delayed.
     has_met_delay: bool,
     within_us: u64,
 }

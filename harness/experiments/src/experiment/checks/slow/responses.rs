@@ -1,5 +1,5 @@
-//! Analyses a client's requests under a slow dependency: which never end, and how latency and errors compare with the
-//! control. Pure.
+//! Analyses a client's requests while a dependency is slow: which requests never end, and how latency and errors
+//! compare with the *control*, a baseline sample from before the fault. This module does no I/O.
 
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
@@ -9,16 +9,16 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Test machines are noisy, so the median latency counts as normal up to this multiple of
-/// the control's, plus this time.
+/// Test machines are noisy, so the median latency counts as normal up to `SLOWER_AT_MOST` times the control's median,
+/// plus `NOISE_US`.
 const SLOWER_AT_MOST: u64 = 3;
 const NOISE_US: u64 = 100_000;
 
 /// By how many percentage points the failure rate may exceed that of the control.
 const MORE_FAILURES: usize = 5;
 
-/// The share of the control's requests that a client must still send.
-/// It sends fewer while too many wait for a response.
+/// The lowest acceptable request rate, as a percentage of the control's rate. A client's rate drops when too many of
+/// its requests are waiting for a response.
 const RATE_PERCENT: usize = 70;
 
 /// The requests of one group that began in a window.

@@ -35,7 +35,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Checks that the pods which the experiment's restarts replace shut down gracefully.
+/// Checks that pods shut down gracefully when the experiment's restarts replace them.
 pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
     let (sender, terminations) = watch::channel(Terminations::default());
     let mut changes = pod_changes(ctx.access());
@@ -122,7 +122,8 @@ async fn check_requests(
     Ok(())
 }
 
-/// Waits until a pod of each workload has ended, and checks that none of its real programs had to be killed.
+/// Waits until a pod of each workload has terminated, and checks that no container had to be killed at the end of its
+/// grace period. Containers that run a substitute, such as a stub, are not judged.
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
     let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.overlay_contract().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);

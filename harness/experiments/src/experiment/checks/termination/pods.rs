@@ -1,4 +1,5 @@
-//! When pods began to terminate, and whether a container was killed at the end of its grace period. Pure.
+//! Tracks when pods began to terminate, and whether a container was killed at the end of its grace period. This module
+//! does no I/O.
 
 use gauntlet_cluster::running;
 use gauntlet_core::finding::AsExpected;
@@ -39,7 +40,8 @@ pub struct Terminations(BTreeMap<String, Termination>);
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Termination {
-    /// When the termination began, in microseconds since 1970. The value is less than a second late.
+    /// When the termination began, in microseconds since 1970. The value may be up to a second later than the true
+    /// time.
     pub begun_us: u64,
     grace_seconds: i64,
     /// The end of the grace period, in seconds since 1970.
@@ -59,7 +61,8 @@ impl Terminations {
             known.pod = pod;
             return;
         }
-        // Timestamps are rounded down to seconds.
+        // Kubernetes rounds timestamps down to seconds, so add one second to get the latest time at which the
+        // termination can have begun.
         let latest_us = u64::try_from(deadline - grace_seconds + 1).map_or(at_us, |seconds| seconds * 1_000_000);
         self.0.insert(uid, Termination { begun_us: at_us.min(latest_us), grace_seconds, deadline, pod });
     }

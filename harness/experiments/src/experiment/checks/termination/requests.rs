@@ -1,4 +1,5 @@
-//! Judges the requests that were sent directly to a pod around the beginning of its termination. Pure.
+//! Judges the requests that were sent directly to a pod around the time when it began to terminate. This module does no
+//! I/O.
 
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::load::PRE_STOP_PAUSE;
@@ -39,7 +40,7 @@ fn failure(was_refused: bool) -> &'static str {
 /// The rate of direct requests: what one of two replicas would get through its Service.
 pub const REQUESTS_PER_SECOND: u32 = 10;
 
-/// The requests to the `endpoint` of a pod that began to terminate at this time.
+/// The requests that were sent directly to one pod, at `endpoint`. The pod began to terminate at `begun_us`.
 #[derive(Serialize, Deserialize)]
 pub struct DirectRequests {
     pub check: Check,
@@ -62,8 +63,8 @@ impl DirectRequests {
     }
 }
 
-/// Checks that the pod kept serving after its termination began. The control is the last request that ended well before
-/// `begun_us`.
+/// Checks that the pod kept serving after its termination began. A failed request counts only if the pod was serving
+/// earlier, that is, if the last request that ended well before `begun_us` succeeded.
 fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
     let ended_before = |attempt: &Attempt, us: u64| attempt.completed.is_some_and(|at| at.wall_us < us);
     let routed = attempts.iter().copied().filter(|attempt| attempt.invoked.wall_us < begun_us + ROUTED_FOR_US);
