@@ -1,4 +1,5 @@
-//! Finds checks and placeholders that do not fit their experiment, before a cluster starts.
+//! Validates an experiment before a cluster starts: finds checks and placeholders that cannot work with the rest of the
+//! experiment, such as `graceful-shutdown` in an experiment that has no `restart`.
 
 use super::Schedule;
 use super::check::{ExperimentCheck, Precondition, StepCheck, name};

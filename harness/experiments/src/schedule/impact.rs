@@ -1,4 +1,4 @@
-//! What an experiment may do to the deployment and its clients outside of its faults.
+//! How much the steps without faults, such as `scale` or `patch`, may disrupt the deployment and its clients.
 
 use serde::{Deserialize, Serialize};
 

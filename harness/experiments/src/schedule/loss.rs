@@ -1,5 +1,5 @@
-//! What the fault of a step takes away from a store or the cluster. The loss decides which checks apply, and when they
-//! run.
+//! Classifies the fault of a step by what is lost, such as one member of a store (a database or message broker), the
+//! store's quorum, or a node. This *loss* decides which checks apply, and when they run.
 
 use super::timing::{TimedFault, Timing};
 use crate::fault::Fault;
@@ -7,23 +7,23 @@ use crate::fault::Target;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
-    /// One member is kept down, alone or with its node.
+    /// One member is kept down: either it has crashed, or its node is stopped.
     Member,
     /// Enough members are kept down that the rest are not a majority.
     Quorum,
-    /// Enough Sentinels are kept down that the rest are not a majority.
+    /// So many Redis Sentinels are kept down that the rest are not a majority.
     Sentinels,
     /// Pods are deleted, and their replacements start at once.
     Replacement,
-    /// One member reaches its clients, and not its peers.
+    /// A network partition cuts one member off from its peers. Clients can still reach it.
     FromPeers,
-    /// One member reaches only its peers.
+    /// A network partition cuts one member off from its clients. Its peers can still reach it.
     FromClients,
-    /// One member stops without knowing it, and resumes later.
+    /// One member is frozen, and resumes later without knowing that it was frozen.
     Freeze,
     /// Nodes lose their power.
     StoppedNodes,
-    /// Nodes do not respond, and their pods survive.
+    /// Nodes are frozen or cut off from the network, but their pods are not killed.
     SilentNodes,
 }
 
@@ -40,8 +40,8 @@ impl Loss {
         Self::SilentNodes,
     ];
 
-    /// The loss that a fault causes. `None` unless the fault lasts for its whole step, and has one target or is on
-    /// named nodes.
+    /// The loss that a fault causes. A fault has a loss only if it has no `id` or timing of its own, and targets either
+    /// named nodes or a single entry such as `{primary: db}`.
     pub(super) fn of(timed: &TimedFault) -> Option<Self> {
         let names_nodes = timed.fault.targets().all(|target| matches!(target, Target::Node(_)));
         match timed.fault {

@@ -1,13 +1,19 @@
-//! The data model of a schedule: steps of faults, each with a target, a start and an end. Users' tests and built-in
-//! scenarios use the same format. Nothing here touches a cluster.
+//! The data model of an experiment, which the code calls a *schedule*: a list of steps, whose faults each have a
+//! target, a start and an end. Users' tests and built-in scenarios use the same format. Nothing here touches a cluster.
 //!
-//! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
-//! - `step`: faults that overlap; `action`: what a test does and checks; `impact`: what that may cost
-//! - `subject`: the stores for which it runs; `check`: what is checked of them; `loss`: what a step takes from them
-//! - `order`: which moments of a step precede which
-//! - `validation`, `action_validation`, `fit`: what cannot be run or judged
-//! - `set_up`: what an experiment needs of its cluster; `needs`: what it is skipped without
-//! - `printing`: a schedule as YAML
+//! - `timing`: when a [fault](crate::fault) begins and ends
+//! - `placeholder`: targets such as `$all`, which are resolved for each deployment
+//! - `step`: a group of faults that may overlap
+//! - `action`: what a test does and checks, apart from faults
+//! - `impact`: how much disruption the actions may cause
+//! - `subject`: the stores (databases and message brokers) for which an experiment is repeated
+//! - `check`: the checks that an experiment can ask for
+//! - `loss`: classifies a fault by what is lost, such as one member or the quorum
+//! - `order`: which faults of a step must begin or end before which others
+//! - `validation`, `action_validation`, `fit`: reject experiments that cannot be run or checked
+//! - `set_up`: how the cluster must be set up for an experiment
+//! - `needs`: requirements, without which an experiment is skipped
+//! - `printing`: writes a schedule as YAML
 //! - [`timeline`]: begins and ends the faults of a step, on any cluster
 
 mod action;
@@ -295,7 +301,7 @@ fn is_placeholder(name: &ManifestName) -> bool {
     matches!(name, Workload(name) | Replicated(name) | WithPvcs(name) if name.contains('$'))
 }
 
-/// Whether the object's `apiVersion` has a group that only the cluster may know.
+/// Whether the object is a custom resource: its API group is not built into Kubernetes.
 fn is_custom(object: &Value) -> bool {
     let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/'));
     group.is_some_and(|(group, _)| !is_of_kubernetes(group))

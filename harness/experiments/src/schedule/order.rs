@@ -1,10 +1,10 @@
-//! Which moments of a step wait for which.
+//! Works out the order within a step: which faults must have begun or ended before another fault can begin or end.
 
 use super::step::Step;
 use super::timing::Condition;
 use std::collections::BTreeSet;
 
-/// Something that happens once to the fault with this index.
+/// The start or the end of a fault. The number is the fault's index in its step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Moment {
     Began(usize),
@@ -23,8 +23,8 @@ impl Step {
         }
     }
 
-    /// The moment that a fault waits for before it begins: the one that it names, or else the start of the previous
-    /// fault.
+    /// The moment that a fault waits for before it begins. This is the moment named in its `after` condition, or by
+    /// default the start of the previous fault.
     pub(super) fn trigger(&self, index: usize) -> Option<Moment> {
         let named = self.faults[index].timing.after.as_ref().and_then(|condition| self.moment(condition));
         named.or(index.checked_sub(1).map(Moment::Began))

@@ -1,5 +1,5 @@
-//! Placeholders: names with a `$`, such as `$all`, that stand for whatever a deployment has. A step with a placeholder
-//! expands into turns, which are copies of the step with real names.
+//! Placeholders are names with a `$`, such as `$all`, that stand for workloads, nodes or other parts of the deployment
+//! under test. A step with a placeholder expands into *turns*: copies of the step with real names.
 
 use super::step::Step;
 use super::subject::STORE;
@@ -111,7 +111,7 @@ impl Step {
         self.faults.iter().find_map(|timed| Placeholder::of(&timed.fault).ok().flatten())
     }
 
-    /// The step with the targets that `resolve` gives for each target that is a placeholder.
+    /// A copy of the step in which each placeholder target is replaced by the targets that `resolve` returns for it.
     #[must_use]
     pub fn with_targets(&self, resolve: impl Fn(&Target) -> Vec<Target>) -> Self {
         let mut step = self.clone();

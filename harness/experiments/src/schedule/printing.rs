@@ -32,7 +32,8 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
         }
         lines.push("  - faults:".to_owned());
         for timed in &step.faults {
-            // The key of a fault without a target has no value, and must stay.
+            // Shorten only the values. A fault without a target is written as `dns-outage: null`, and shortening the
+            // whole entry would remove that key.
             let mut fault = json!(timed);
             fault.as_object_mut().into_iter().flat_map(|keys| keys.values_mut()).for_each(shorten);
             lines.push(format!("      - {}", flow(&fault)));
@@ -74,7 +75,7 @@ fn written(action: &Action, redactor: &Redactor) -> Value {
     written
 }
 
-/// Removes empty values, and writes whole seconds as such.
+/// Removes empty values, and writes durations in seconds where possible: `5000ms` becomes `5s`.
 fn shorten(value: &mut Value) {
     match value {
         Value::Object(keys) => {

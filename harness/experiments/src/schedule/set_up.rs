@@ -16,7 +16,8 @@ pub enum SetUp {
 }
 
 impl SetUp {
-    /// Whether only one experiment can use the set-up, as with a deployment that has just started.
+    /// Whether only one experiment can use the set-up. For example, after one experiment a deployment no longer counts
+    /// as just started.
     pub fn is_used_up(self) -> bool {
         matches!(self, Self::JustStarted | Self::PreviousRelease)
     }
@@ -66,7 +67,7 @@ impl Schedule {
     }
 }
 
-/// Reports an experiment that does not fit on one cluster with those before it in its file.
+/// Reports an experiment whose set-up conflicts with that of an earlier experiment in the same file.
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     let overlays = validation.overlay_names(&entry.overlays);
     let earlier = validation.contract.entries::<Schedule>().iter().take_while(|other| !std::ptr::eq(*other, entry));

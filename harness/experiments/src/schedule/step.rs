@@ -97,7 +97,8 @@ impl Serialize for Step {
     }
 }
 
-/// The first key tells the two forms apart. Serde's `untagged` would lose the positions and the reasons of errors.
+/// A step is either a mapping with `faults` or a single action, and its first key shows which. This is implemented by
+/// hand, because serde's `untagged` would lose the positions and the reasons of errors.
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let Located { value, line, column } = Located::<WrittenStep>::deserialize(deserializer)?;

@@ -1,5 +1,5 @@
-//! The subjects of an experiment. The experiment runs once for each store that has certain features, and refers to that
-//! store as `$store`.
+//! The `forEach` key of an experiment. It repeats the experiment for each store (a database or message broker) that has
+//! certain features. The steps refer to the current store as `$store`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,7 +52,7 @@ pub enum Feature {
 }
 
 impl Feature {
-    /// Whether the feature concerns the status of a store's members.
+    /// Whether the feature is about the roles of a store's members, such as primary, replica or voter.
     pub fn needs_members(self) -> bool {
         !matches!(self, Self::Streams | Self::Routes | Self::SyncedWrites)
     }

@@ -1,9 +1,10 @@
 //! Begins and ends the faults of one step at the right moments. This module decides only the timing; an [`Injector`]
 //! acts on the cluster.
 //!
-//! One fault can hide the proof of another. So a fault counts as begun only once its effect is proven, and a healing is
-//! proven only while no fault is in place. Proving a node outage takes two heartbeats, so that proof runs concurrently
-//! with the rest of the step.
+//! Gauntlet *proves* each fault by observing its effect, and each healing by observing that the effect is gone. A
+//! second fault could distort these observations. So a fault counts as begun only once its effect is proven, and a
+//! healing is proven only while no fault is in place. Node outages are an exception: their proof takes two heartbeats,
+//! so it runs concurrently with the rest of the step.
 
 use super::order::Moment;
 use super::step::Step;
@@ -19,8 +20,8 @@ use tokio::time::{Instant, sleep_until};
 /// Acts on a cluster. Faults are known by their index in the step.
 #[async_trait]
 pub trait Injector: Sync {
-    /// Waits until the fault's targets have their pods. Returns `false` if the pods are missing and an earlier fault
-    /// was injected, which may have removed them.
+    /// Waits until the pods that the fault targets exist. Returns `false` if the pods are missing and an earlier fault,
+    /// which may have removed them, was injected.
     async fn resolve_targets(&self, index: usize) -> Result<bool, Error>;
 
     async fn inject(&self, index: usize) -> Result<(), Error>;
@@ -70,7 +71,7 @@ pub struct Timeline<'a> {
     step: &'a Step,
     injector: &'a dyn Injector,
     state: watch::Sender<State>,
-    /// Held during an injection, and during a proof that a new fault could hide.
+    /// Locked while a fault is injected or proven, so that no other fault begins meanwhile and distorts the proof.
     proving: Mutex<()>,
 }
 
@@ -79,7 +80,7 @@ impl<'a> Timeline<'a> {
         Self { step, injector, state: watch::Sender::default(), proving: Mutex::default() }
     }
 
-    /// Returns once every fault has begun, and those with an end of their own have ended.
+    /// Returns once every fault has begun, and every fault with `for` or `until` has ended.
     ///
     /// # Errors
     /// A fault could not be injected or healed.
@@ -153,9 +154,11 @@ impl<'a> Timeline<'a> {
         true
     }
 
-    /// The time from which this fault's `plus` counts, if this fault waits only for the start of an earlier, lasting
-    /// fault: the injection of that earlier fault. The earlier fault's `for` counts from the same time. If `plus`
-    /// counted from the proof instead, a slow proof could keep the two faults from overlapping.
+    /// The time from which this fault's `plus` delay counts. If the fault waits only for the start of an earlier fault
+    /// that lasts until healed, this is the time at which that fault was injected. Otherwise it is `None`.
+    ///
+    /// The earlier fault's `for` also counts from its injection. If `plus` counted from the end of the proof instead, a
+    /// slow proof could keep the two faults from overlapping.
     fn injection_before(&self, index: usize) -> Option<Instant> {
         let Moment::Began(earlier) = self.step.trigger(index)? else { return None };
         let awaits_workload =
@@ -235,7 +238,7 @@ impl<'a> Timeline<'a> {
             || self.injector.await_condition(index, condition).await
     }
 
-    /// Returns `false` if the step is halted first.
+    /// Waits until `holds` is true of the state. Returns `false` if the step is halted first.
     async fn await_state(&self, holds: impl Fn(&State) -> bool) -> bool {
         let mut states = self.state.subscribe();
         states.wait_for(|state| holds(state) || state.halt.is_some()).await.is_ok_and(|state| holds(&state))

@@ -54,7 +54,8 @@ impl Injector for Fake {
     }
 }
 
-/// The log has `+` for an injection, `-` for a healing and `?` for its proof, each with the fault and the second.
+/// Runs the faults and returns a log. `+` is an injection, `-` a healing, and `?` the proof of a healing. For example,
+/// `+1@2` means that fault 1 was injected at second 2.
 async fn play(faults: &str) -> (String, Option<StopReason>) {
     let step = yaml::parse("step", &format!("faults: [{faults}]")).unwrap();
     let fake = Fake { step, began: Instant::now(), log: Mutex::default() };

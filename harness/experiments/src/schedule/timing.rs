@@ -1,4 +1,4 @@
-//! When a fault begins and ends. In YAML these keys stand beside that of the fault.
+//! When a fault begins and ends. In YAML, the timing keys share a mapping with the fault: `{crash: db, for: 5s}`.
 
 use crate::fault::Fault;
 use gauntlet_core::duration::HumanDuration;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::borrow::Cow;
 use std::fmt;
 
-/// A fault in its step.
+/// A fault, together with when it begins and ends within its step.
 #[derive(Debug, Clone)]
 pub struct TimedFault {
     pub fault: Fault,
@@ -176,7 +176,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Resumed<A> {
     }
 }
 
-/// The keys of the timing, and one for each fault.
+/// The schema is an object with the timing keys, plus one key for each kind of fault.
 impl JsonSchema for TimedFault {
     fn schema_name() -> Cow<'static, str> {
         "ExperimentFault".into()

@@ -1,4 +1,4 @@
-//! Finds what cannot be run in a step, before a cluster starts.
+//! Validates a step before a cluster starts: finds faults and actions that cannot be run.
 
 use super::action::Action;
 use super::action_validation::{self, LONGEST_WAIT};
@@ -12,7 +12,7 @@ use gauntlet_core::contract::check::Validation;
 use gauntlet_core::yaml::Located;
 use std::time::Duration;
 
-/// The longest delay of calls.
+/// The longest delay that a `calls` fault may add.
 const LONGEST_DELAY: Duration = Duration::from_secs(600);
 
 pub fn check(step: &Step, validation: &mut Validation<'_>) {

@@ -1,5 +1,6 @@
-//! Drives a search: runs rounds of random steps while time remains. Each new *symptom*, such as a failed check, opens
-//! an *inquiry*, which replays and shrinks the steps that caused it. Pure.
+//! Drives a search as a series of *trials*. A trial is either a *round* of new random steps or a replay of earlier
+//! steps. Rounds run while time remains. Each new *symptom*, such as a failed check, opens an *inquiry*, which replays
+//! and shrinks the steps that caused it. Does no I/O.
 
 use super::generator::Generator;
 use super::inquiry::{Inquiry, Replay};
@@ -16,7 +17,7 @@ use gauntlet_engine::trials::Decision;
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-/// After so many rounds in a row without a proven fault, the search gives up.
+/// The search gives up after this many rounds in a row in which no fault had a proven effect.
 const MAX_ROUNDS_WITHOUT_FAULT: usize = 3;
 
 /// What a trial does.
@@ -28,7 +29,7 @@ pub enum Task {
     Replay(Symptom, Replay),
 }
 
-/// The kind and the workloads of each fault of a finding.
+/// Identifies the cause of a finding: for each of its faults, the kind of fault and the workloads that it hits.
 type Cause = BTreeSet<(String, Vec<String>)>;
 
 /// The state of a search. All times count from the start of the search.
@@ -94,7 +95,7 @@ impl Campaign {
         }
     }
 
-    /// The steps of the round that is under way.
+    /// Generates the random steps for the current round.
     pub fn draw(&mut self, space: SearchSpace, seed: Seed) -> Vec<Step> {
         self.tally.add_space(&space);
         self.space = space;
@@ -106,7 +107,7 @@ impl Campaign {
         let is_undecided =
             self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.severity == SymptomSeverity::Undecided);
         if is_undecided && trial_result.is_judged() {
-            // The replay counts in place of the inconclusive round.
+            // This trial replayed an inconclusive round and got a clear result, so count it instead of that round.
             self.count(&trial_result);
         }
         let mut decisions = Vec::from_iter(match self.inquiries.front_mut() {
@@ -145,7 +146,8 @@ impl Campaign {
     /// inquiry is assumed to have the same cause.
     fn inquire(&mut self, trial_result: TrialResult) -> Option<Decision> {
         let mut symptoms = trial_result.symptoms();
-        // An inconclusive replay of a failure is not a new symptom. It has merely not reproduced the failure.
+        // If the replay of a failure is inconclusive, it has only failed to reproduce that failure. Do not treat this
+        // as a new symptom.
         let is_of_failure =
             self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.severity != SymptomSeverity::Undecided);
         symptoms.retain(|symptom| !(is_of_failure && symptom.severity == SymptomSeverity::Undecided));
@@ -196,7 +198,8 @@ impl Campaign {
         format!("found-{}", self.tally.searched.findings.len() * of + number)
     }
 
-    /// Reports the open inquiries as they stand, and judges the search. `error` is why it has ended early.
+    /// Ends the search: reports what the open inquiries have found so far, and computes the verdict. `error` is set if
+    /// an error ended the search early.
     pub fn conclude(&mut self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations) {
         let mut decisions = Vec::new();
         for inquiry in std::mem::take(&mut self.inquiries) {

@@ -1,5 +1,5 @@
-//! Counts the faults, and pairs of faults, to which each workload was exposed, from the recorded proofs and times.
-//! Pure.
+//! Counts how often each workload was hit by each kind of fault, and by each pair of overlapping faults. These counts
+//! are the workload's *exposure*. Only faults with a proven effect count. Does no I/O.
 
 use super::space::{SearchSpace, may_share_step};
 use super::trial_result::TrialResult;

@@ -1,8 +1,10 @@
-//! Draws the random steps of a round. Pure: the same seed and the same earlier rounds give the same steps.
+//! Generates the random steps for one round of a search. The same seed and the same earlier rounds always give the same
+//! steps.
 //!
-//! A step is a chain of two to four faults. Each begins while the previous fault is in place, or while its pods are
-//! returning. Consecutive faults are drawn as a pair of [sites](Site). Closely related and harsh pairs are the most
-//! likely, and a pair becomes much less likely once it was tried.
+//! A step is a chain of two to four faults. Each fault begins while the previous fault is in place, or while the pods
+//! that it hit are coming back. The generator first draws [sites](Site), such as "a crash of `db`", and then a fault
+//! for each site. It prefers consecutive sites that are disruptive and likely to interact, and a pair of sites becomes
+//! much less likely once it was tried.
 
 use super::space::{Effect, SearchSpace, Site, Workload, may_share_step};
 use super::timing;
@@ -14,7 +16,7 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A round gets further steps until their faults take this long. Longer rounds would be slow to replay.
+/// Steps are added to a round until their faults take this long in total. Longer rounds would be slow to replay.
 const ROUND: Duration = Duration::from_secs(45);
 const MAX_STEPS: usize = 3;
 
@@ -29,7 +31,7 @@ const MAX_RESTARTS: usize = 2;
 /// What has been drawn so far.
 #[derive(Debug, Default)]
 pub struct Generator {
-    /// How much each ordered pair was tried: the last pair of a step counts twice.
+    /// How often each ordered pair of sites was tried. The last pair of a step counts twice.
     pairs: BTreeMap<(Site, Site), u32>,
     /// How often each fault was drawn, by its JSON.
     uses: BTreeMap<String, u32>,
@@ -51,7 +53,7 @@ impl Generator {
     }
 }
 
-/// The drawing of one round.
+/// The working state while the steps of one round are generated.
 struct Draw<'a> {
     generator: &'a mut Generator,
     /// The search space, including the container restarts that this round adds.
@@ -60,7 +62,7 @@ struct Draw<'a> {
     rng: StdRng,
 }
 
-/// A fault of a step, before it has its role and its times.
+/// A fault that was chosen for a step, but has no target role (such as `primary`) and no timing yet.
 struct Link {
     site: Site,
     fault: Fault,
@@ -86,7 +88,7 @@ impl Draw<'_> {
         Some(self.arrange(&chain))
     }
 
-    /// The sites that have a fault that can follow the chain.
+    /// The sites at which the chain can continue: at least one of their faults can follow it.
     fn sites_after(&self, chain: &[Link]) -> Vec<Site> {
         let possible =
             self.faults.iter().filter(|(_, faults)| faults.iter().any(|fault| self.can_follow(chain, fault)));
@@ -104,7 +106,8 @@ impl Draw<'_> {
     /// The weight with which a pair is drawn. A search has time for only a few dozen pairs, so those that are likely to
     /// fail must come early.
     fn weight(&self, first: &Site, second: &Site) -> f64 {
-        // Most defects need a process that starts or ends at a bad moment.
+        // Most defects show only when a process starts or ends at a bad moment, so two outages in a row get less
+        // weight.
         let mix = if [first.effect, second.effect] == [Effect::Outage; 2] { 0.6 } else { 1.0 };
         let likelihood = harshness(first) * harshness(second) * mix * closeness(&self.space, first, second);
         likelihood.powi(2) / f64::from(1 + self.times_tried(first, second)).powi(3)
@@ -132,15 +135,15 @@ impl Draw<'_> {
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
             Fault::Crash(_) => !fault_workloads.iter().any(has_restarted_too_often),
-            // The proof of these faults needs connections that got a response just before, so the pods must not have
-            // been hit already.
+            // To prove that these faults work, Gauntlet needs connections that were answered just before the fault. So
+            // no earlier fault of the chain may have hit the same pods.
             Fault::Calls(_) | Fault::PartitionFromPeers(_) => !meets_hit_pods,
             _ => true,
         };
         is_possible && chain.iter().all(|link| may_share_step(&link.fault, fault))
     }
 
-    /// Gives the faults their roles and their times.
+    /// Turns the chain into a step: chooses which pods each fault targets, and when it begins and ends.
     fn arrange(&mut self, chain: &[Link]) -> Step {
         let mut faults: Vec<TimedFault> = chain.iter().map(|link| self.with_target(link).into()).collect();
         for (index, pair) in chain.windows(2).enumerate() {
@@ -159,8 +162,8 @@ impl Draw<'_> {
         (1..chain.len()).fold(without_conflicts(Step::new(faults)), |step, index| self.perhaps_on_same_pod(step, index))
     }
 
-    /// The fault with a role, such as `primary`, in place of its single pod. Roles that this kind of fault has had
-    /// before are less likely.
+    /// Chooses which pods of its workload the fault targets, such as the `primary` or `all`. A role is less likely if
+    /// this kind of fault has targeted it before.
     fn with_target(&mut self, link: &Link) -> Fault {
         let mut fault = link.fault.clone();
         let Some(name) = link.site.workload.clone() else { return fault };
@@ -174,7 +177,8 @@ impl Draw<'_> {
             (Target::Primary(name.clone()), weight_if(workload.fails_over, 6.0)),
             (Target::Replica(name.clone()), weight_if(workload.fails_over, 2.0)),
             (Target::Majority(name.clone()), weight_if(may_hit_several && workload.fails_over, 1.5)),
-            // Prefer all members for a power loss: only then does no other member still have an unsynced write.
+            // For a power loss, prefer all members. Otherwise a surviving member still has the writes that were not
+            // synced to disk, and no loss would show.
             (Target::All(name), if is_power_loss { 12.0 } else { weight_if(may_hit_several, 1.5) }),
         ];
         let key = |role: &Target| (fault.key(), json!(role).to_string());
@@ -188,7 +192,7 @@ impl Draw<'_> {
         fault
     }
 
-    /// Sometimes lets a fault hit the pod of the fault before it, or the pod that replaces that one.
+    /// Sometimes retargets a fault at the pod that the previous fault hit, or at that pod's replacement.
     fn perhaps_on_same_pod(&mut self, step: Step, index: usize) -> Step {
         let [earlier, later] = [&step.faults[index - 1].fault, &step.faults[index].fault];
         let is_one_of_several = |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.pods > 1);
@@ -220,8 +224,8 @@ fn without_conflicts(mut step: Step) -> Step {
     step
 }
 
-/// The workload whose pods have to start without something that they need. That happens if `second` starts the
-/// workload's pods, and `first` hits DNS or a workload that they call.
+/// The workload whose pods have to start while one of their dependencies is down. That happens if `second` starts the
+/// workload's pods, and `first` hits DNS or a workload that those pods call.
 fn starting_without<'a>(space: &'a SearchSpace, first: &Site, second: &Site) -> Option<&'a Workload> {
     let caller = second.workload.as_ref().filter(|_| second.effect.starts_pods())?;
     let is_needed =
@@ -241,7 +245,7 @@ fn harshness(site: &Site) -> f64 {
 fn closeness(space: &SearchSpace, first: &Site, second: &Site) -> f64 {
     let (one, other) = match (&first.workload, &second.workload) {
         (Some(one), Some(other)) => (one, other),
-        // A new pod has to look up names, and has an address that others must look up.
+        // A DNS outage matters most when pods start: a new pod looks up names, and others look up its new address.
         (None, Some(_)) if second.effect.starts_pods() => return 3.0,
         _ => return 0.5,
     };
@@ -255,7 +259,7 @@ fn closeness(space: &SearchSpace, first: &Site, second: &Site) -> f64 {
         // A pod is hit while its dependency is down, or loses its dependency while it starts.
         _ if (calls(other, one) && !is_start) || (calls(one, other) && is_start) => 8.0,
         _ if calls(other, one) || calls(one, other) => 4.0,
-        // A common caller may fall back from one workload to the other.
+        // Both workloads have the same caller, which may fall back from one to the other.
         _ if one != other && space.calls.iter().any(|(from, to)| to == one && calls(from, other)) => 4.0,
         // A crash interrupts a starting pod.
         _ if space.are_peers(one, other) && is_start && second.effect == Effect::Crash => 5.0,

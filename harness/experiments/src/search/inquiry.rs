@@ -1,5 +1,5 @@
 //! An inquiry investigates one symptom, such as a failed check. It replays the schedule on a fresh deployment, shrinks
-//! the schedule, and replays the shrunk schedule. Pure.
+//! the schedule, and replays the shrunk schedule. Does no I/O.
 
 use super::settings::Settings;
 use super::shrinker::{Candidate, Shrinker};
@@ -36,8 +36,8 @@ pub struct Replay {
 
 #[derive(Debug)]
 enum Stage {
-    /// Replays only the step in which the symptom began. This usually confirms the symptom in a fraction of the time.
-    /// If not, the replay is ignored.
+    /// Replays only the step in which the symptom began. This usually confirms the symptom much faster than the whole
+    /// schedule would. If the symptom does not recur, this replay is not counted.
     Guess(Vec<Step>),
     /// Replays the schedule until the symptom recurs.
     Confirm,
@@ -67,7 +67,7 @@ pub struct Inquiry {
     shown: usize,
     undecided: usize,
     shrinker: Shrinker,
-    /// Whether shrinking has begun, and has not tried all its candidates.
+    /// Whether shrinking has begun and still has untried candidates.
     has_candidates: bool,
     stage: Stage,
 }

@@ -1,14 +1,21 @@
-//! `gauntlet search`: draws schedules of overlapping faults, and shrinks those that show a failure.
+//! `gauntlet search`: runs random schedules of overlapping faults, and shrinks a failing schedule to a small one that
+//! still fails.
 //!
 //! The engine runs the search as [trials](gauntlet_engine::trials): rounds of new steps, and replays. Only this file
 //! and `survey` touch a cluster.
 //!
-//! - `settings`: its options
-//! - `campaign`: what the next trial does, and what is reported; `tally`: the sum of all rounds
-//! - `space`: the faults that may be drawn; `survey`: reads it from the deployment
-//! - `generator`: draws faults; `timing`: their moments and lengths
-//! - `trial_result`: the symptoms of a trial; `exposure`: the faults and pairs that it has covered
-//! - `inquiry`: replays one symptom; `shrinker`: proposes smaller schedules; `wording`: a finding as a sentence
+//! - `settings`: the options of a search
+//! - `campaign`: decides what the next trial does, and what is reported
+//! - `tally`: adds up the results of all rounds
+//! - `space`: the faults that the search can choose from
+//! - `survey`: builds that search space from the running deployment
+//! - `generator`: chooses random faults
+//! - `timing`: chooses when the faults begin, and how long they last
+//! - `trial_result`: what went wrong in a trial (its *symptoms*)
+//! - `exposure`: counts the faults, and pairs of faults, that have hit each workload
+//! - `inquiry`: replays the schedule that caused a symptom
+//! - `shrinker`: proposes smaller schedules
+//! - `wording`: describes a finding in one sentence
 
 mod campaign;
 mod exposure;
@@ -62,7 +69,7 @@ const USES: [Capability; 6] = [
     Capability::RestoreData,
 ];
 
-/// One search. It belongs to one run.
+/// The scenario that runs a search. It keeps the search's state, so each run needs its own instance.
 pub struct Search {
     settings: Settings,
     began: OnceLock<Instant>,
@@ -96,7 +103,7 @@ impl Search {
         if ctx.overlay_contract().stores().next().is_some() {
             ctx.remark(EarlierWritesNotRead);
         }
-        // Some calls exist only under load.
+        // Start the clients before surveying the deployment, because some workloads call each other only under load.
         let Some(started) = Box::pin(start_all(ctx, Load::USUAL, vec![])).await? else { return Ok(()) };
         let experiment = RunningExperiment::new(ctx, Load::USUAL, started);
         let task = self.state().task.clone();

@@ -6,7 +6,7 @@ use std::time::Duration;
 /// What the user has asked for.
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
-    /// No round begins later than this after the start.
+    /// How long the search lasts. No new round begins after this time.
     pub length: Duration,
     /// How long smaller schedules are tried for each finding. With `None`, the first failure ends the search.
     pub shrink_for: Option<Duration>,

@@ -1,11 +1,11 @@
-//! Proposes ever smaller schedules: fewer steps, fewer faults, fewer targets, shorter times. Pure.
+//! Proposes ever smaller schedules: fewer steps, fewer faults, fewer targets, shorter times. Does no I/O.
 
 use crate::schedule::{Condition, Step, Target, TimedFault};
 use gauntlet_core::duration::HumanDuration;
 use serde_json::json;
 use std::collections::BTreeSet;
 
-/// The ways to make a schedule smaller, in the order in which they are used up.
+/// The ways to make a schedule smaller. All candidates of one pass are tried before the next pass begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Pass {
     Steps,
@@ -126,7 +126,7 @@ fn fewer_targets(step: &Step) -> Vec<Step> {
     (0..step.faults.len()).filter_map(with_one_pod).collect()
 }
 
-/// Halves all times of the step, and then each alone.
+/// Candidates with shorter delays and durations: first with all of them halved, then with one halved at a time.
 fn shorter_times(step: &Step) -> Vec<Step> {
     let count = 2 * step.faults.len();
     let halved = |is_selected: &dyn Fn(usize) -> bool| {
@@ -135,7 +135,7 @@ fn shorter_times(step: &Step) -> Vec<Step> {
         let times = timings.flat_map(|timing| [&mut timing.plus, &mut timing.length]).enumerate();
         let mut is_shorter = false;
         for time in times.filter(|(index, _)| is_selected(*index)).filter_map(|(_, time)| time.as_mut()) {
-            // Short times are not halved, since proofs take longer than the second or so that this would save.
+            // Do not halve short times. That would save about a second, which is less than it takes to prove a fault.
             if time.0.as_secs() >= 4 {
                 *time = HumanDuration::from_secs(time.0.as_secs().div_ceil(2));
                 is_shorter = true;

@@ -1,4 +1,4 @@
-//! The faults that a search may draw on a deployment. Pure.
+//! The faults that a search may draw on a deployment. Does no I/O.
 //!
 //! The search uses faults that leave every disk intact, since a deployment should survive any number of them.
 
@@ -11,13 +11,13 @@ use std::time::Duration;
 /// Each packet of a slow call is delayed by this time.
 const DELAY: HumanDuration = HumanDuration::from_secs(2);
 
-/// A deployment and its cluster, as far as a search needs to know them. Names are those of a schedule.
+/// What a search needs to know about a deployment and its cluster. Workloads are named as in an experiment file.
 #[derive(Debug, Clone, Default)]
 pub struct SearchSpace {
     pub workloads: BTreeMap<String, Workload>,
-    /// Each caller with one of its callees.
+    /// Which workloads call which, as pairs of (caller, callee).
     pub calls: BTreeSet<(String, String)>,
-    /// The CronJobs that make backups, and may be started.
+    /// The backup CronJobs that the search may trigger.
     pub backups: Vec<String>,
     pub capabilities: BTreeSet<Capability>,
     /// The number of nodes that may be disturbed.
@@ -39,7 +39,7 @@ pub struct Workload {
     pub moves: bool,
     /// The highest restart count among the workload's containers.
     pub restarts: usize,
-    /// From the creation of a pod until it is ready.
+    /// The time from the creation of a pod until it is ready.
     pub starts_in: Duration,
     /// The longest time after which one of the workload's probes gives up.
     pub longest_timeout: Duration,
@@ -119,15 +119,15 @@ impl SearchSpace {
         }
     }
 
-    /// Whether these are one workload, or two of one store.
+    /// Whether the two names are the same workload, or two workloads of the same store.
     pub fn are_peers(&self, one: &str, other: &str) -> bool {
         let store = |name: &str| self.workloads.get(name).and_then(|workload| workload.store.as_ref());
         one == other || (store(one).is_some() && store(one) == store(other))
     }
 }
 
-/// Whether one step may have both faults. Only one fault in a step may take nodes down, and a DNS outage cannot join
-/// it, since its proof needs a running node.
+/// Whether one step may have both faults. A step may have only one fault on nodes. It cannot combine that fault with a
+/// DNS outage, because proving the DNS outage needs a running node.
 pub fn may_share_step(one: &Fault, other: &Fault) -> bool {
     let needs_nodes = |fault: &Fault| fault.nodes().is_some() || matches!(fault, Fault::DnsOutage);
     !(needs_nodes(one) && needs_nodes(other))

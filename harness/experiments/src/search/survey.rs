@@ -33,7 +33,8 @@ pub async fn space(ctx: &ScenarioContext) -> Result<SearchSpace, Error> {
             space.calls.insert(ends.into());
         }
     }
-    // Start backups only where hosts can be diverted. On other clusters, a backup might write to a real bucket.
+    // Trigger backups only if the cluster can redirect traffic for external hosts. Otherwise a backup might write to a
+    // real bucket.
     if space.capabilities.contains(&Capability::DivertHosts) {
         let backups = gauntlet_backups::active_backups(ctx).into_iter();
         space.backups = backups.map(|backup| name_in(ctx, &backup.namespace, &backup.name)).collect();

@@ -50,7 +50,7 @@ enum Reaction {
     /// Records are lost, and so reads of them are stale.
     LosesRecords,
     StaysDown,
-    /// The control was not clean.
+    /// Data is lost, but the control (the same load without the fault) had errors too, so the loss proves nothing.
     SeemsToLoseData,
     FailsAsExpected,
     IsUndecided,
@@ -68,7 +68,7 @@ struct Fake {
 }
 
 impl Fake {
-    /// Runs at most so many trials. `react` gets the number of the trial and each of its steps.
+    /// Runs a search of at most `most` trials. `react` is called for each step, with the number of the trial.
     fn search(settings: Settings, seed: u64, most: usize, react: impl Fn(usize, &Step) -> Reaction) -> (Self, Verdict) {
         let campaign = Campaign::new(settings);
         let mut fake = Self { campaign, now: Duration::ZERO, trials: 0, kept: BTreeSet::new(), reported: vec![] };
@@ -189,7 +189,7 @@ fn spool(_: usize, step: &Step) -> Reaction {
     if kills_web_in_long_outage(step) { Reaction::LosesData } else { Reaction::Survives }
 }
 
-/// Reacts in this way in the first trial only.
+/// A deployment that shows `reaction` in the first trial, and survives all later trials.
 fn once(reaction: Reaction) -> impl Fn(usize, &Step) -> Reaction {
     move |trial, _| if trial == 1 { reaction } else { Reaction::Survives }
 }

@@ -1,4 +1,4 @@
-//! Draws how long faults last, and at which moment of one fault the next begins. Pure.
+//! Randomly chooses how long each fault lasts, and when the next fault begins. Does no I/O.
 
 use super::space::{SearchSpace, Workload};
 use crate::schedule::{Condition, Fault, Step, Target, TimedFault};
@@ -50,7 +50,7 @@ impl Gap<'_> {
             later.timing.after = Some(Condition::Ended(id_of(earlier, index)));
             0
         } else {
-            // A defect that needs an outage of some length also shows after a longer one.
+            // Try a new pair with a fairly long outage first: it also reveals the defects that a shorter outage would.
             let delay = if self.is_new { rng.random_range(MEDIUM) } else { any_length(self.space, rng).0.as_secs() };
             let overlap = rng.random_range(OVERLAP) + self.start_under_fault();
             earlier.timing.length = Some(HumanDuration::from_secs(delay + overlap));
@@ -96,7 +96,7 @@ pub fn any_length(space: &SearchSpace, rng: &mut StdRng) -> HumanDuration {
     HumanDuration::from_secs(rng.random_range(seconds))
 }
 
-/// The id of the fault with this index, which gets one if it has none.
+/// Returns the fault's id. A fault without an id is first given one from its index: `a`, `b` and so on.
 pub fn id_of(timed: &mut TimedFault, index: usize) -> String {
     let letter = ('a'..='z').nth(index).unwrap_or('z');
     timed.timing.id.get_or_insert_with(|| letter.to_string()).clone()

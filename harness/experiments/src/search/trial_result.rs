@@ -1,4 +1,4 @@
-//! The outcome of one trial: its schedule, its result, and the symptoms in that result. Pure.
+//! The outcome of one trial: its schedule, its result, and the symptoms in that result. Does no I/O.
 
 use crate::eviction::DRAIN_COMPLETES;
 use crate::schedule::Step;
@@ -16,7 +16,7 @@ use std::fmt;
 const TIME_LIMITS: [CheckKind; 6] =
     [STEADY_STATE, CLIENT_RECOVERS, SERVICE_RECOVERS, NEW_JOBS_SUCCEED, REDUNDANCY_RETURNS, DRAIN_COMPLETES];
 
-/// The longest time between the last write that a fault loses and the fault itself.
+/// A fault that loses writes is assumed to begin at most this long after the last lost write.
 const LAST_WRITE_MS: u64 = 2000;
 
 pub fn is_time_limit(check: &Check) -> bool {
@@ -34,7 +34,7 @@ pub struct TrialLog {
     pub unready: Vec<String>,
 }
 
-/// A trial, without the faults that had no proven effect. Such faults are ignored.
+/// A finished trial and its log. Faults that had no proven effect are removed from the trial's observations.
 #[derive(Debug, Clone)]
 pub struct TrialResult {
     pub trial: Trial,
@@ -119,8 +119,8 @@ impl TrialResult {
         symptoms.min_by_key(|symptom| (symptom.severity, loss(symptom).is_none()))
     }
 
-    /// The symptoms of failed checks in a trial that is inconclusive, for example because its control had errors. They
-    /// count as suspected, so that they are reported even if a replay does not reproduce them.
+    /// The symptoms of failed checks in an inconclusive trial, such as a trial whose control (the same load without the
+    /// fault) had errors. They count as suspected, so that they are reported even if a replay does not reproduce them.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
         let failed = self.trial.observations.checks.iter().filter(|result| result.is_failed());
         failed
@@ -168,8 +168,8 @@ impl TrialResult {
         let Some(moment) = self.failure(symptom).and_then(|result| result.moment.as_ref()) else {
             return self.log.steps.len().saturating_sub(1);
         };
-        // Writes are lost to a fault that comes after them, often just after the last lost write, so look a little
-        // later.
+        // The fault that loses writes begins after those writes, often just after the last one. So look for the step at
+        // a slightly later time.
         let at_us = moment.loss.as_ref().map_or(moment.at_ms, |loss| loss.to_ms + LAST_WRITE_MS) * 1000;
         let is_before = |step: &BTreeMap<usize, u64>| step.values().any(|begin| *begin <= at_us);
         self.log.injections_us.iter().rposition(is_before).unwrap_or(0)

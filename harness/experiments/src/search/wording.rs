@@ -1,4 +1,4 @@
-//! Describes a schedule and its consequence in one sentence. Pure.
+//! Describes a schedule and its consequence in one sentence. Does no I/O.
 
 use crate::schedule::{Calls, CallsAre, Condition, Fault, Step, Target, TimedFault};
 use gauntlet_core::{Check, CheckResult, Situation};
@@ -41,7 +41,8 @@ pub fn step(step: &Step) -> String {
 fn clause(timed: &TimedFault) -> String {
     let end = match (&timed.timing.until, timed.timing.length) {
         (Some(Condition::NewPrimary(_)), _) => " until there is a new primary".to_owned(),
-        // No length is given for node faults, which last until they are proven or done, however short their `for` is.
+        // Omit the length of a node fault. It lasts until its effect is proven or its drain is done, even if its `for`
+        // is shorter.
         _ if timed.fault.nodes().is_some() => String::new(),
         (_, Some(length)) if length.0.is_zero() => " for an instant".to_owned(),
         (_, Some(length)) => format!(" for {}", length.in_words()),
