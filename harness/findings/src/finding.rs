@@ -1,8 +1,9 @@
 //! Findings: everything that a run reports about a deployment. An observation of a check, the proof of a fault, a lint
 //! finding, a remark and the reason for a skip all have the same form: a code, values and a message.
 //!
-//! Each kind of finding is declared with [`findings!`](crate::findings) next to the code that produces it. Code
-//! compares codes and reads values, and never parses a message. Only findings that many rules make are declared here.
+//! Each kind of finding is declared with [`findings!`](crate::findings) next to the module that produces it. To inspect
+//! a finding, compare its `code` and read its `values`; never parse its message. This file declares only the findings
+//! that many checks share.
 
 use crate::duration::micros;
 use crate::words::{self, seconds};
@@ -67,8 +68,8 @@ impl Finding {
         Self { summary: Some(summary.into()), ..self }
     }
 
-    /// Adds an example of what the finding counts, if one is given, both as the value `example` and as a line of the
-    /// message.
+    /// Attaches an example, if one is given, such as one of the lost records. The example is stored as the value
+    /// `example`, and appended to the message as a new line.
     #[must_use]
     pub fn example(mut self, example: Option<String>) -> Self {
         if let Some(example) = example {
@@ -156,7 +157,7 @@ findings! {
     #[derive(Deserialize)]
     pub TimedOut {
         after_us: u64,
-        /// The limit, if the wait was longer than it.
+        /// The time limit. Set only if the wait lasted longer than the limit.
         limit_us: Option<u64>,
         last_seen: Option<String>,
     } = "timed-out" => {
@@ -164,7 +165,7 @@ findings! {
         format!("timed out after {}{}{last_seen}", seconds(*after_us), words::allowed(*limit_us))
     };
     pub OtherValue { expected: String, found: String } = "other-value" => format!("{found}, promised {expected}");
-    /// A request got no response, with the client's error.
+    /// A request got no response. `message` is the client's error.
     pub RequestFailed { url: String, message: String } = "request-failed" => format!("{url}: {message}");
     pub NoReadyPod = "no-ready-pod" => "none of its pods is ready";
     pub OneReadyPod = "one-ready-pod" => "its Service has only one ready pod, which serves every client";

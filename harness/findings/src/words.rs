@@ -90,7 +90,7 @@ pub fn allowed(limit_us: Option<u64>) -> String {
     limit_us.map_or(String::new(), |limit| format!(", {} allowed", seconds(limit)))
 }
 
-/// A duration in the notation of contracts and alerting rules.
+/// Converts microseconds to a duration that prints as in contracts and alerting rules, such as `1m30s`.
 pub fn human_duration(us: u64) -> HumanDuration {
     HumanDuration(Duration::from_micros(us))
 }
