@@ -1,4 +1,4 @@
-//! The files of a repository, and paths that stay inside of it.
+//! Read access to the files of a repository, and path resolution that rejects paths outside the repository.
 
 use gauntlet_core::{Error, yaml};
 use serde_json::{Value, json};
@@ -36,7 +36,7 @@ pub trait Checkout: Sync {
     }
 }
 
-/// The mapping in a text, which may be empty. `name` is what messages call the text.
+/// Parses YAML text as a mapping. Empty text gives an empty mapping. `name` identifies the text in error messages.
 pub(crate) fn mapping(name: &str, text: &str) -> Result<Value, Error> {
     let documents = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
     let first = documents.into_iter().next().unwrap_or_else(|| json!({}));

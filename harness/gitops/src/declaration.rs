@@ -8,8 +8,8 @@ use crate::shape::{stated, text};
 use crate::{argo, flux};
 use gauntlet_core::manifests::{Manifest, list};
 
-/// The declarations that an object stands for: those that an ApplicationSet generates, or else itself.
-/// Each generator that cannot be evaluated gives an error.
+/// Expands an ApplicationSet into the Applications that it generates. Any other declaration is returned as it is. Each
+/// generator that cannot be evaluated gives an error.
 pub fn expanded(declaration: &Manifest, context: &Context<'_>) -> Vec<Result<Manifest, NotRead>> {
     match declaration.kind() {
         "ApplicationSet" => argo::set::applications(declaration, context),
@@ -48,18 +48,18 @@ pub fn references(declaration: &Manifest) -> Vec<Reference> {
     all.map(|reference| Reference::written(reference, declaration)).collect()
 }
 
-/// The declarations that Flux waits for.
+/// The declarations in `dependsOn`, which Flux waits for before it applies this one.
 pub fn dependencies(declaration: &Manifest) -> Vec<Reference> {
     list(&declaration.object["spec"], "dependsOn").map(|reference| Reference::written(reference, declaration)).collect()
 }
 
-/// The wave of an Application among those of its parent.
+/// The Argo CD sync wave of an Application, which orders the Applications that one parent deploys. Defaults to 0.
 pub fn wave(declaration: &Manifest) -> i64 {
     text(&declaration.object["metadata"]["annotations"][argo::WAVE]).trim().parse().unwrap_or(0)
 }
 
-/// A name for the cluster that the declaration deploys to, if that is not the controller's own. The name serves only to
-/// group the applications of one cluster.
+/// A name for the cluster that the declaration deploys to; `None` for the cluster in which Flux or Argo CD runs. The
+/// name is used only to group applications by cluster.
 pub fn destination(declaration: &Manifest) -> Option<String> {
     let spec = &declaration.object["spec"];
     let named = [&spec["destination"], &spec["kubeConfig"]["secretRef"], &spec["kubeConfig"]["configMapRef"]];
@@ -68,7 +68,7 @@ pub fn destination(declaration: &Manifest) -> Option<String> {
     (name != "in-cluster" && !name.starts_with("kubernetes.default")).then(|| name.trim_end_matches('/').to_owned())
 }
 
-/// The paths in Git repositories that the declarations among these manifests read.
+/// Finds the declarations among these manifests, and returns the Git repository paths that they read.
 pub fn mentions(manifests: &[Manifest], objects: &Objects) -> Vec<Mention> {
     let mentions_of = |manifest: &Manifest| match Tool::of(manifest) {
         Some(Tool::ArgoCd) => argo::mentions(&manifest.object["spec"]),

@@ -1,5 +1,5 @@
-//! Edits of a kustomization, which must be a mapping. Flux and Argo CD edit the file rather than add an overlay above
-//! it, so their name prefix replaces the kustomization's own.
+//! Functions that edit a parsed kustomization, which must be a YAML mapping. Flux and Argo CD also edit the file
+//! instead of wrapping it in an overlay. So their `namePrefix`, for example, replaces the prefix in the file.
 
 use crate::shape::stated;
 use gauntlet_core::manifests::list;
@@ -18,7 +18,7 @@ pub(crate) fn append(kustomization: &mut Value, key: &str, items: impl IntoItera
     }
 }
 
-/// Puts an item in place of the one with its name, or at the end.
+/// Replaces the item with the same `name` in the list under `key`. Appends the item if there is none.
 pub(crate) fn replace(kustomization: &mut Value, key: &str, item: Value) {
     let index = list(kustomization, key).position(|old| old["name"] == item["name"]);
     match index {

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 /// Directories whose subdirectories are environments.
 const ENVIRONMENT_PARENTS: [&str; 4] = ["clusters", "overlays", "environments", "envs"];
 
-/// What environments are often called.
+/// Common names of environments.
 pub const USUAL_NAMES: [&str; 8] = ["dev", "development", "qa", "uat", "stage", "staging", "prod", "production"];
 
 /// The environment of each overlay, given its path and manifests. Variants of one application never share an
@@ -46,7 +46,8 @@ fn by_convention<'a>(path: &[&'a str]) -> Option<&'a str> {
     below_parent.or_else(|| path.iter().copied().find(|name| USUAL_NAMES.contains(name)))
 }
 
-/// Keys that identify an overlay's workloads and declarations, and their files. Overlays that share a key are variants.
+/// One key for each workload or GitOps declaration of an overlay, and one for each file that defines them. Overlays
+/// that share a key are variants of the same application.
 fn identities(manifests: &[Manifest]) -> BTreeSet<[&str; 3]> {
     let main =
         manifests.iter().filter(|manifest| Tool::of(manifest).is_some() || Workload::from_manifest(manifest).is_some());

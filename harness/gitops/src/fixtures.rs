@@ -6,7 +6,7 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Error, yaml};
 use std::path::{Path, PathBuf};
 
-/// Paths with their texts.
+/// The files of the checkout, as pairs of path and content.
 pub struct Files<'a>(pub &'a [(&'a str, &'a str)]);
 
 impl Checkout for Files<'_> {
@@ -28,7 +28,7 @@ impl Checkout for Files<'_> {
 }
 
 impl Files<'_> {
-    /// Calls a function with the first of these objects, in a checkout with these remotes.
+    /// Parses the YAML objects in `text`, and calls `call` with the first one, in a checkout with these Git remotes.
     pub fn with<T>(&self, remotes: &[&str], text: &str, call: fn(&Manifest, &Context<'_>) -> T) -> T {
         let manifests = Manifest::rendered(&yaml::parse_all("test", text).unwrap());
         let mut objects = Objects::default();
@@ -38,14 +38,14 @@ impl Files<'_> {
         call(&manifests[0], &Context { checkout: self, identity: &identity, objects: &objects })
     }
 
-    /// Resolves the first of these objects, and returns its first source.
+    /// Resolves the first YAML object in `text`, and returns its first source.
     pub fn resolve(&self, text: &str) -> (Resolution, Result<Source, NotRead>) {
         let (resolution, sources) = self.with(&["git@example.com:team/shop.git"], text, declaration::resolve);
         (resolution, sources.map(|mut sources| sources.remove(0)))
     }
 }
 
-/// A document with an object called `shop`. `spec` has the entries of a flow mapping.
+/// A YAML document for an object named `shop`. `spec` is the content of its spec, such as `path: apps, wait: true`.
 pub fn object(group: &str, kind: &str, spec: &str) -> String {
     format!("---\napiVersion: {group}/v1\nkind: {kind}\nmetadata: {{name: shop}}\nspec: {{{spec}}}\n")
 }

@@ -9,7 +9,8 @@ pub struct Mention {
     /// The repository's URL; `None` if the declaration's source is not in the manifests.
     pub url: Option<String>,
     pub path: PathBuf,
-    /// Whether the source is the one that `flux bootstrap` makes for the repository that it writes to.
+    /// Whether the source is the GitRepository that `flux bootstrap` creates, which points to the bootstrapped
+    /// repository itself.
     pub is_bootstrap: bool,
 }
 
@@ -24,12 +25,12 @@ impl Mention {
     }
 }
 
-/// The addresses of the repository.
+/// The Git addresses (host and path) that refer to the checked-out repository.
 #[derive(Default)]
 pub struct Identity {
     /// The addresses of the checkout's remotes and of Flux's bootstrap source.
     certain: BTreeSet<String>,
-    /// The addresses that [`Self::learn`] takes to mean this repository.
+    /// The addresses that [`Self::learn`] assumes to refer to this repository.
     assumed: BTreeSet<String>,
 }
 
@@ -40,9 +41,9 @@ impl Identity {
         Self { certain: urls.map(address).collect(), assumed: BTreeSet::new() }
     }
 
-    /// Guesses the repository's URL if no mention uses a known one: picks the URL with the most paths that exist in the
-    /// checkout. If the checkout has remotes, the URL must have the same repository name as one of them, as a fork's
-    /// upstream does.
+    /// Guesses the repository's URL if no declaration uses a URL that is already known. It picks the URL for which the
+    /// most referenced paths exist in the checkout. If the checkout has remotes, the URL must have the same repository
+    /// name as one of them, as the upstream of a fork does.
     pub fn learn(&mut self, mentions: &[Mention], checkout: &dyn Checkout) {
         let addressed = || mentions.iter().filter_map(|mention| Some((address(mention.url.as_ref()?), mention)));
         self.certain.extend(addressed().filter(|(_, mention)| mention.is_bootstrap).map(|(address, _)| address));
@@ -82,7 +83,8 @@ impl Identity {
     }
 }
 
-/// Host and path of a URL, which are the same for HTTPS and SSH. It has no credentials, so messages may show it.
+/// Reduces a Git URL to its host and path, which are the same for HTTPS and SSH. The result has no credentials, so
+/// messages may show it.
 pub(crate) fn address(url: &str) -> String {
     let (rest, separator) = url.split_once("://").map_or((url, ':'), |(_, rest)| (rest, '/'));
     let rest = rest.rsplit_once('@').map_or(rest, |(_, rest)| rest);

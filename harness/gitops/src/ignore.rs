@@ -5,7 +5,7 @@
 use glob::{MatchOptions, Pattern};
 use std::path::{Path, PathBuf};
 
-/// `*` matches no slash.
+/// Glob options under which `*` does not match a slash.
 pub(crate) const BY_SEGMENT: MatchOptions =
     MatchOptions { case_sensitive: true, require_literal_separator: true, require_literal_leading_dot: false };
 
@@ -35,7 +35,7 @@ impl Ignore {
         }
     }
 
-    /// The last rule that matches the file or a directory above it decides.
+    /// Whether the file is excluded. If several rules match the file or its parent directories, the last rule wins.
     pub fn excludes(&self, file: &Path) -> bool {
         let matches = |rule: &&Rule| {
             let paths = file.strip_prefix(&rule.directory).into_iter().flat_map(Path::ancestors);

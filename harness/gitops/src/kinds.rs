@@ -1,11 +1,11 @@
-//! The kinds of Flux and Argo CD.
+//! Recognizes the Kubernetes resource kinds of Flux and Argo CD.
 
 use gauntlet_core::manifests::Manifest;
 
 /// What deploys an application.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub enum Tool {
-    /// A kustomization, a chart or a directory that no object declares.
+    /// A kustomization, a chart or a directory that no Flux or Argo CD object deploys.
     #[strum(to_string = "overlay")]
     Overlay,
     #[strum(to_string = "Flux Kustomization")]

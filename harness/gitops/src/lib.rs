@@ -1,5 +1,5 @@
-//! Resolves the objects of Flux and Argo CD to what kustomize and Helm have to render. It renders nothing, and sees
-//! files only through a [`Checkout`].
+//! Reads Flux and Argo CD objects, and works out what kustomize and Helm have to render for them. This crate renders
+//! nothing itself, and reads files only through a [`Checkout`].
 //!
 //! - [`declaration`]: reads the object that declares an application; `flux`, `argo`: the details for each controller
 //! - `kinds`: the kinds of these objects; `resolution`: what has to be rendered for one application

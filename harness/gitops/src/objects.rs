@@ -51,8 +51,8 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// `elsewhere` has the Flux sources from all files of the repository. They are used when the cluster lacks a
-    /// source.
+    /// `elsewhere` has the Flux sources from all files of the repository. They are the fallback when a referenced
+    /// source is not among this cluster's objects.
     pub fn new(elsewhere: Vec<Manifest>) -> Self {
         Self { elsewhere, ..Self::default() }
     }

@@ -1,4 +1,4 @@
-//! Dependencies between numbered applications, which never form a cycle.
+//! The dependency graph of applications, which are identified by index. The graph never has a cycle.
 
 use std::collections::BTreeSet;
 

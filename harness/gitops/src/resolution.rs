@@ -84,7 +84,7 @@ pub enum Source {
         content: Value,
         ignore: Ignore,
     },
-    /// Files whose documents are manifests, if they look like ones.
+    /// Plain files. Only the documents in them that look like Kubernetes manifests are used.
     Files {
         directory: PathBuf,
         files: Vec<PathBuf>,
@@ -123,7 +123,7 @@ pub enum Location {
 pub struct Chart {
     pub release_name: String,
     pub namespace: Option<String>,
-    /// Later ones override earlier ones.
+    /// Sets of Helm values. Later sets override earlier ones.
     pub values: Vec<Value>,
     pub set: Vec<String>,
     pub set_string: Vec<String>,
@@ -133,7 +133,8 @@ pub struct Chart {
     pub skip_schema_validation: bool,
     /// Kustomizations without resources, which are applied in turn to Helm's output.
     pub post_renderers: Vec<Value>,
-    /// Whether Helm installs the chart. Otherwise Helm only renders it, and the controller runs the hooks.
+    /// Whether the chart is installed as a Helm release, as with Flux. Argo CD only renders the chart with Helm, and
+    /// runs the hooks itself.
     pub is_release: bool,
 }
 
@@ -147,7 +148,7 @@ pub struct Resolution {
     /// The Namespace that the controller creates.
     pub(crate) created: Option<Manifest>,
     pub(crate) variables: Variables,
-    /// Whether the checkout is read in place of another revision.
+    /// Whether the declaration asks for a revision other than the default branch. The checkout is read instead.
     is_pinned: bool,
 }
 
@@ -197,8 +198,9 @@ impl Resolution {
         self.unknowns.push(Unknown::new(format!("{setting} is not understood")));
     }
 
-    /// Lets the checkout stand in for a revision of a Git repository. Adds a remark if the URL is only assumed to mean
-    /// this repository, or if the revision is not a default branch.
+    /// Uses the local checkout instead of fetching `revision` from the Git repository at `url`. Fails if the URL is not
+    /// this repository. Adds a remark if the URL is only assumed to be this repository, or if the revision is not a
+    /// default branch.
     pub(crate) fn use_checkout(&mut self, url: &str, revision: &str, context: &Context<'_>) -> Result<(), NotRead> {
         context.check_own(url)?;
         if !context.identity.is_certain(url) {
@@ -211,8 +213,8 @@ impl Resolution {
         Ok(())
     }
 
-    /// The directory of a source. A missing directory does not make the declaration invalid if the real source may have
-    /// it.
+    /// Checks that the directory of a source exists. A missing directory makes the declaration invalid, unless the
+    /// directory may exist where Gauntlet cannot see it, such as in another revision or in a submodule.
     pub(crate) fn directory(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
         if self.is_pinned && !checkout.exists(&path) {
             let error =

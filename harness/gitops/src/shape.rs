@@ -16,7 +16,7 @@ pub(crate) enum Shape {
 }
 
 impl Shape {
-    /// The paths of unknown keys, and of values with another type. `path` is that of `value`.
+    /// The paths of unknown keys, and of values with the wrong type. `path` is where `value` is, such as `spec`.
     pub fn misfits(&self, path: &str, value: &Value) -> Vec<String> {
         match (self, value) {
             (Self::Any, _)
@@ -60,7 +60,7 @@ pub(crate) fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> 
     value.as_object().into_iter().flatten()
 }
 
-/// A copy in which each text and each key is replaced.
+/// A copy of the value in which `change` is applied to every string and every mapping key.
 pub(crate) fn map_texts<E>(value: &Value, change: &mut dyn FnMut(&str) -> Result<Value, E>) -> Result<Value, E> {
     match value {
         Value::String(string) => change(string),

@@ -1,4 +1,5 @@
-//! A setting whose effect is not known, and the objects that it can affect.
+//! Tracks settings whose effect Gauntlet cannot determine, such as a value from an encrypted Secret, and the objects
+//! that each such setting can affect.
 
 use crate::shape::entries;
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -8,8 +9,8 @@ use serde_json::Value;
 /// Keys by which objects find each other. An unknown value below one of them can affect any object.
 const LINKING_KEYS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
 
-/// Keys that hold free text. A placeholder below one of them is either valid, or causes a finding whose message quotes
-/// the placeholder.
+/// Keys that hold free text. Under these keys, the placeholder for an unknown value can cause only findings whose
+/// message quotes the placeholder, so such findings are easy to recognize.
 const FREE_TEXT_KEYS: [&str; 9] =
     ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
 
@@ -18,9 +19,9 @@ const FREE_TEXT_KEYS: [&str; 9] =
 pub struct Unknown {
     /// A sentence that names the setting.
     pub setting: String,
-    /// The text that is rendered in place of a single value.
+    /// The text that is rendered instead of the unknown value, if the setting is a single value.
     placeholder: Option<String>,
-    /// Kinds and names; `None` for all objects of the application.
+    /// The kind and name of each affected object; `None` if all objects of the application are affected.
     objects: Option<Vec<[String; 2]>>,
     /// Whether the placeholder appears only in free text, such as the value of an environment variable.
     is_only_text: bool,
@@ -57,8 +58,8 @@ impl Unknown {
         self.objects.is_none()
     }
 
-    /// Copies the setting for a child application whose declaration it affects. The copy can affect all objects of that
-    /// application.
+    /// Copies the setting to a child application, for use when the setting affects the child's declaration. The copy
+    /// can affect all objects of the child.
     pub fn inherited(&self) -> Self {
         Self { objects: None, is_only_text: false, ..self.clone() }
     }
@@ -76,7 +77,8 @@ impl Unknown {
         }
     }
 
-    /// Limits the setting's effect to the objects that have the value, and to the readers of any ConfigMaps among them.
+    /// Limits the setting's effect to the objects that contain the value. If one of them is a ConfigMap, the objects
+    /// that refer to that ConfigMap are affected too.
     pub(crate) fn limit(&mut self, with_value: &[&Manifest], all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         if with_value.iter().any(|manifest| {
@@ -96,7 +98,8 @@ impl Unknown {
     }
 }
 
-/// What stands for the unknown value with this name. It is valid in names and hosts.
+/// The text to render instead of an unknown value: `DB_HOST` gives `unknown-db-host`. The text is valid in object names
+/// and host names.
 pub(crate) fn placeholder(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     ["unknown"].into_iter().chain(words).collect::<Vec<&str>>().join("-").to_lowercase()

@@ -11,20 +11,20 @@ use gauntlet_core::manifests::{Manifest, list};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The label or annotation that exempts an object.
+/// The label or annotation that turns off substitution for an object.
 const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
-/// How deep defaults may nest.
+/// How deeply default values may nest, as in `${A:=${B:=c}}`.
 const MAX_DEPTH: u8 = 8;
 
-/// The length in bytes beyond which no object can be stored.
+/// The maximum size of a substituted value, in bytes. Kubernetes cannot store a larger object.
 const MAX_BYTES: usize = 3 << 20;
 
 #[derive(Default)]
 pub(crate) struct Variables {
-    /// Each variable's value, or the object in which the value is hidden, such as an encrypted Secret.
+    /// Each variable's value. If the value cannot be read, the object that holds it, such as an encrypted Secret.
     values: BTreeMap<String, Result<String, Reference>>,
-    /// An object with unknown keys, which may set any further variable.
+    /// A `substituteFrom` object whose keys are not all known. Any variable that is not in `values` may be set there.
     incomplete_object: Option<Reference>,
 }
 
@@ -55,8 +55,9 @@ impl Variables {
         variables
     }
 
-    /// Returns the variables with unknown values, and the names of those that are set nowhere.
-    /// Without any variable Flux substitutes nothing, not even defaults.
+    /// Substitutes the variables in the manifests. Returns the variables whose values are unknown, and the names of the
+    /// variables that are not set anywhere. If no variable is defined at all, Flux substitutes nothing, not even
+    /// defaults.
     pub fn substitute(&self, manifests: &mut [Manifest]) -> Result<(Vec<Unknown>, BTreeSet<String>), Error> {
         let is_active = !self.values.is_empty() || self.incomplete_object.is_some();
         let mut missing = MissingVariables::default();
@@ -143,7 +144,8 @@ impl Variables {
     }
 }
 
-/// A value after `:position:length`, `/old/new`, `//old/new` or a change of case. `None` for other operations.
+/// Applies a Bash-style operation to a value: `:position:length`, `/old/new`, `//old/new`, `^^` or `,,`. Returns `None`
+/// for other operations.
 fn apply_operation(value: &str, operation: &str) -> Option<String> {
     if operation.contains(['$', '\\', '#', '%']) {
         return None;

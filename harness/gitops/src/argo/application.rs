@@ -90,7 +90,7 @@ fn resolved(
     }
 }
 
-/// The source with the options of its directory's `.argocd-source` files.
+/// Returns the source, with the overrides from the `.argocd-source*.yaml` files in its directory merged in.
 fn with_override_files(
     directory: &Path,
     environment: Environment<'_>,
@@ -109,7 +109,8 @@ fn with_override_files(
     Ok(source)
 }
 
-/// The type of a source: the one whose options are set, or else the one that the directory's files suggest.
+/// The type of a source, such as `helm` or `kustomize`. If the source sets options for a type, it has that type.
+/// Otherwise the files in its directory decide.
 fn source_type(directory: &Path, source: &Value, context: &Context<'_>) -> Result<&'static str, Error> {
     let is_set = |value: &Value| ![json!(null), json!(false), json!(""), json!([]), json!({})].contains(value);
     let has_options = |key: &&str| entries(&source[key]).any(|(_, value)| is_set(value));

@@ -14,7 +14,7 @@ pub const OPTIONS: Shape = Keys(&[("recurse", Flag), ("include exclude", Text), 
 /// Argo CD skips a file that has this text.
 const SKIP_MARKER: &str = "+argocd:skip-file-rendering";
 
-/// How many patterns the braces of one option may stand for.
+/// The maximum number of patterns that the braces in `include` or `exclude`, as in `{a,b}`, may expand to.
 const MAX_ALTERNATIVES: usize = 1000;
 
 pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> Result<Source, Error> {
@@ -44,7 +44,8 @@ pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> R
     Ok(Source::Files { directory, files })
 }
 
-/// One pattern for each alternative in braces. `*` matches slashes too, so `**` means the same.
+/// Expands braces, as in `{a,b}`, into one glob pattern per alternative. `*` matches slashes too, so `**` is treated as
+/// `*`.
 fn patterns(option: &str) -> Result<Vec<Pattern>, Error> {
     let invalid = || Error::harness(format!("the pattern {option} is not understood"));
     let mut unexpanded = vec![option.replace("**", "*")];

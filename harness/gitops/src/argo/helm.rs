@@ -23,7 +23,8 @@ pub const OPTIONS: Shape = Keys(&[
     ("version passCredentials skipTests", Any),
 ]);
 
-/// `parameters` override `valuesObject` or else `values`, which override `valueFiles`.
+/// Builds the chart and its values from the `helm` options. From lowest to highest precedence, values come from
+/// `valueFiles`, from `valuesObject` (or from `values` if `valuesObject` is absent), and from `parameters`.
 pub fn source(
     location: Location,
     environment: Environment<'_>,

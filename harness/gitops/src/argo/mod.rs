@@ -1,8 +1,10 @@
 //! Argo CD's objects. Source: <https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/>
 //!
-//! - [`application`]: its sources; `helm`, `kustomize`, `directory`: the options for each type of source
+//! - [`application`]: resolves the sources of an Application
+//! - `helm`, `kustomize`, `directory`: the options for each type of source
 //! - `environment`: the variables in those options
-//! - [`set`]: the Applications of an ApplicationSet; `template`: its placeholders
+//! - [`set`]: generates the Applications of an ApplicationSet
+//! - `template`: fills in the template of an ApplicationSet
 
 pub mod application;
 mod directory;

@@ -136,7 +136,8 @@ fn matching<'a>(mut paths: Vec<&'a Path>, entries: &Value, options: MatchOptions
     }
     paths.retain(|path| {
         let matching = patterns.iter().filter(|(pattern, _)| pattern.matches_path_with(path, options));
-        // `true` is the greater value, so this requires at least one match, and no match that excludes.
+        // Since `false < true`, the maximum is `Some(false)` only if some pattern matches and no matching pattern
+        // excludes.
         matching.map(|(_, excludes)| *excludes).max() == Some(false)
     });
     Ok(paths)

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// The values for one Application, by their dotted names.
 pub type Parameters = BTreeMap<String, String>;
 
-/// The scalars in a value, with names that begin with `prefix`.
+/// Flattens a value into parameters with dotted names. With the prefix `values`, `{a: {b: 1}}` gives `values.a.b`.
 pub fn parameters(prefix: &str, value: &Value) -> Parameters {
     let below = |key: &str, value| parameters(format!("{prefix}.{key}").trim_start_matches('.'), value);
     match value {

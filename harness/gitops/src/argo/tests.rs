@@ -1,4 +1,4 @@
-//! From Argo CD's objects to what is rendered.
+//! Tests that Argo CD's objects resolve to the right files, charts and options.
 
 use crate::fixtures::{Files, object};
 use crate::{NotRead, Source, declaration};

@@ -31,7 +31,7 @@ const SPEC: Shape = Keys(&[
     ("decryption kubeConfig serviceAccountName validation", Any),
 ]);
 
-/// The YAML files among Flux's default exclusions.
+/// The patterns that Flux excludes from a source by default, limited to those that cover YAML files.
 const EXCLUDED: &str = ".github/\n.circleci/\n.travis.yml\n.gitlab-ci.yml\nappveyor.yml\n.drone.yml\ncloudbuild.yaml\n\
     codeship-*.yml\n.goreleaser.yml\n.sops.yaml\n.flux.yaml";
 

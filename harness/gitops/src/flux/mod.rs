@@ -1,7 +1,9 @@
 //! Flux's objects. Source: <https://fluxcd.io/flux/components/>
 //!
-//! - [`kustomization`], [`release`]: the two kinds that deploy
-//! - [`source`]: where their files are; `values`: a release's values; `patches`: what both do with kustomize
+//! - [`kustomization`], [`release`]: Kustomization and HelmRelease, the two kinds that deploy applications
+//! - [`source`]: finds the files of a source, such as a GitRepository
+//! - `values`: the values of a HelmRelease
+//! - `patches`: the kustomize settings that both kinds support
 
 pub mod kustomization;
 mod patches;

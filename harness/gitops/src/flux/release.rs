@@ -126,7 +126,8 @@ fn locate_in_source(
     Ok((Location::Local(directory), values))
 }
 
-/// The default is `[TARGET_NAMESPACE-]NAME`, which ends with a hash if it is too long.
+/// The Helm release name: `spec.releaseName`, or by default `[TARGET_NAMESPACE-]NAME`. A default name that is too long
+/// is truncated and gets a hash as its suffix.
 fn release_name(release: &Manifest) -> String {
     let spec = &release.object["spec"];
     let name = match (stated(&spec["releaseName"]), stated(&spec["targetNamespace"])) {

@@ -22,7 +22,8 @@ const GIT: Shape = Keys(&[
     ("recurseSubmodules sparseCheckout gitImplementation accessFrom", Any),
 ]);
 
-/// The directory of the checkout that is the root of a source. `path` is the path to be read in that source.
+/// Finds the directory in the checkout that corresponds to the root of a Flux source. `path` is the path that the
+/// caller wants to read in that source.
 pub fn top(
     reference: &Reference,
     path: &Path,
@@ -61,8 +62,9 @@ pub fn top(
     Ok(PathBuf::new())
 }
 
-/// Whether the missing source exists in `flux-system`, so that the reference names the wrong namespace. `default` does
-/// not count: an object without a namespace may get the right one when it is applied.
+/// Whether a source that was not found exists in `flux-system` instead, which means that the reference has the wrong
+/// namespace. References to `default` are exempt: the object may just have no namespace in its manifest, and get the
+/// right one when it is applied.
 fn is_in_wrong_namespace(reference: &Reference, objects: &Objects) -> bool {
     reference.namespace != "default" && objects.has(&Reference { namespace: BOOTSTRAP.to_owned(), ..reference.clone() })
 }

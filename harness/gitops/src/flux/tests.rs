@@ -1,4 +1,4 @@
-//! From Flux's objects to what is rendered.
+//! Tests that Flux's objects resolve to the right files, charts and options.
 
 use crate::fixtures::{Files, object};
 use crate::{Location, NotRead, Source};

@@ -59,7 +59,8 @@ fn set(chart: &mut Chart, path: &str, value: &str) {
     }
 }
 
-/// Whether `--set` would take a part of the value for a further key, which has no value.
+/// Whether the value has a comma at which Helm's `--set` would fail. For example, Helm reads `key=a,b` as `key=a` and a
+/// second key `b` that has no value.
 fn has_stray_comma(value: &str) -> bool {
     let value = value.trim_matches(['"', '\'']).replace("\\,", "");
     !value.starts_with('{') && value.split(',').skip(1).any(|part| !part.is_empty() && !part.contains('='))
