@@ -1,4 +1,5 @@
-//! The anomalies that checkers find in a history, and the reasons why a history is insufficient.
+//! The anomalies that checkers find in a history (the recorded operations of clients), and the reasons why a history
+//! can have too little data for a conclusion.
 
 use super::TimeWindow;
 use crate::history::{OperationGroup, Step};
@@ -10,25 +11,25 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "anomaly", rename_all = "kebab-case")]
 pub enum Anomaly {
-    /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, and `found` is the
-    /// value that was read instead.
+    /// A write was acknowledged at `acked_us` (wall clock), but is missing afterwards. `what` names the write, and
+    /// `found` is the value that was read instead.
     Lost {
         what: Item,
         acked_us: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         found: Option<Item>,
     },
-    /// Present, though no client wrote it or the system had refused it.
+    /// An item is present, although no client wrote it or the system refused the write.
     Phantom { what: Item, found: Item, refused: bool },
-    /// Present more than once.
+    /// An item is present more than once.
     Duplicate { what: Item, times: u32 },
     /// `earlier` had taken effect before `later` began, yet is ordered after it.
     Reordered { earlier: Item, later: Item },
-    /// Acknowledged with one sequence, and stored with another.
+    /// A write was acknowledged with one sequence number, but is stored under another.
     Moved { what: Item, acknowledged: u64, found: u64 },
-    /// One revision or sequence belongs to two writes.
+    /// Two writes have the same revision or sequence number.
     SharedPosition { position: Item, first: Item, second: Item },
-    /// Acknowledged while no quorum existed.
+    /// A write was acknowledged while the store had no quorum.
     AckedWithoutQuorum { what: Item, at_us: u64 },
     /// A read at `at_us` returned `found`, although the write of the later version `confirmed` had been acknowledged.
     StaleRead {
@@ -52,20 +53,21 @@ pub enum Anomaly {
     ReadBeforeWrite { what: Item, found: Item, at_us: u64 },
     /// A write was missing at `at_us`, `after_us` after it was acknowledged, although it is present in the final state.
     NotVisible { what: Item, after_us: u64, at_us: u64 },
-    /// Read with another value than the one that was written.
+    /// A read returned a different value than the one that was written.
     WrongValue { what: Item, written: String, found: String },
     /// The total of all accounts was wrong: a transfer was partly applied.
     WrongTotal { expected: i64, total: i64, at_us: u64 },
-    /// In the stream, but never delivered to its consumer.
+    /// A message is in the stream, but was never delivered to its consumer.
     Undelivered { what: Item },
-    /// Redelivered at `at_us`, although the server had confirmed its acknowledgement.
+    /// A message was redelivered at `at_us`, although the server had confirmed the consumer's acknowledgement.
     Redelivered { what: Item, at_us: u64 },
-    /// The consumer's ack floor was `now` after everything up to `before` was confirmed.
+    /// The consumer's ack floor (the sequence number up to which all messages are acknowledged) went back from `before`
+    /// to `now`.
     FloorWentBack { before: u64, now: u64, at_us: u64 },
-    /// Accepted and known to the system, but not finished by the deadline.
+    /// A job was accepted and is known to the system, but did not finish by the deadline.
     NotEnded { what: Item, state: String },
-    /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
-    /// interrupted.
+    /// A job started again at `at_us`, either after its completion was confirmed, or during an earlier run that no
+    /// fault had interrupted.
     RepeatedRun { what: Item, at_us: u64, after_end: bool },
     /// These operations on a shared record contradict each other. `at_us` is when the last of them ended, not counting
     /// reads of the final state.

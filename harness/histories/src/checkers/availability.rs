@@ -1,4 +1,5 @@
-//! The longest time without a success, overall and for each group of operations that fail together.
+//! Measures availability as the longest *gap*, which is a time in which no operation succeeded. Gaps are measured
+//! overall, and for each group of operations that fail together, such as those on one shard.
 //!
 //! A gap counts only while a client was trying: a client that made no attempt during the gap has observed nothing.
 
@@ -88,8 +89,8 @@ pub fn check(
     report
 }
 
-/// As [`check`], for the worker with the longest gap: a worker that keeps its connections open can succeed while new
-/// connections fail.
+/// Like [`check`], but measures each worker of the client separately, and reports the one with the longest gap.
+/// Otherwise a worker that keeps its connections open could hide that new connections fail.
 pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl Fn(&Attempt) -> bool) -> Report {
     let selected = history.attempts.iter().filter(|attempt| select(attempt));
     let workers: BTreeSet<u32> = selected.map(|attempt| attempt.process).collect();
@@ -112,7 +113,7 @@ pub fn outages(
     for attempt in history.attempts.iter().filter(|attempt| select(attempt)) {
         series.entry((attempt.group.as_ref(), by_worker.then_some(attempt.process))).or_default().push(attempt);
     }
-    // Attempts without a group count only where there are no groups.
+    // If any attempt has a group, ignore the attempts that have none.
     if series.keys().any(|(group, _)| group.is_some()) {
         series.retain(|(group, _), _| group.is_some());
     }

@@ -6,11 +6,11 @@ use crate::history::{History, Observation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A pod's address from a point in time on.
+/// The IP address that a pod has had since `since_us`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PodAddress {
     pub pod: String,
-    /// `None` while it is not ready.
+    /// `None` while the pod is not ready.
     pub address: Option<String>,
     /// Microseconds since 1970.
     pub since_us: u64,

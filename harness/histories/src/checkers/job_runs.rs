@@ -195,7 +195,7 @@ mod tests {
             (vec![given_back(10, 20), ended(15, 30)], Some((15, false))),
             // Delayed by the fault, so another worker took the job, but it still completed.
             (vec![ended(90, 400), interrupted(300)], None),
-            // The same, but the other worker began while the end was on its way to the store.
+            // As above, but the other worker began while the completion was still being stored.
             (vec![ended(90, 400), interrupted(350_000)], None),
             // A run after completion is not tolerated, even during a fault.
             (vec![ended(90, 400), interrupted(3_000_000)], Some((3_000_000, true))),
