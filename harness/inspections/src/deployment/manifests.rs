@@ -1,4 +1,5 @@
-//! `deployment.manifests`: errors in the manifests that show without a cluster. It needs no contract.
+//! `deployment.manifests`: finds the errors in the manifests that can be detected without a cluster. It works without a
+//! contract (the file that states what the deployment promises).
 
 use gauntlet_core::admission::Answers;
 use gauntlet_core::built_in_check::{self, ACCEPTED, BuiltInCheck, REFERS};
@@ -102,7 +103,7 @@ impl Scenario for Manifests {
     }
 }
 
-/// The body of a scenario that `check_manifests` decides completely. It is never meant to run.
+/// A dummy body for a scenario whose results all come from `check_manifests`. It should never run.
 pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Error> {
     Err(Error::harness("this scenario is decided by the manifests alone"))
 }
@@ -125,7 +126,7 @@ fn expected_finding_result(
     }
 }
 
-/// As [`finding`], with how to mark each finding as expected.
+/// Like [`finding`], but adds hints that tell the user how to mark each finding as expected.
 fn with_advice(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<Finding> {
     let all = finding(findings, built_in)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
@@ -133,7 +134,8 @@ fn with_advice(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<F
     Some(matching.fold(all.summarized(summary), |all, finding| all.hint(&expected_finding::advice(&[finding.id()]))))
 }
 
-/// The findings against one built-in check, by object; `None` if there are none.
+/// Combines the lint findings that violate one built-in check into one finding, grouped by object. `None` if there are
+/// none.
 fn finding(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<Finding> {
     let mut found: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     for finding in findings.iter().filter(|finding| finding.breaks == built_in) {

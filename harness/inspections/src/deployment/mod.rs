@@ -1,5 +1,5 @@
-//! The deployment itself, without any fault: whether it is what the contract says,
-//! and whether it comes up and stays so.
+//! Scenarios that check the deployment without injecting a fault: whether it matches its contract, and whether it
+//! becomes ready and stays ready.
 
 mod calls;
 mod conformance;

@@ -1,4 +1,5 @@
-//! The ports that the contract lists for workloads, as endpoints for a client. No Service needs to expose them. Pure.
+//! Turns the workload ports that the contract lists into endpoints that a client can probe. The endpoints use pod IPs,
+//! so no Service needs to expose the ports. Does no I/O.
 
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
@@ -25,7 +26,7 @@ fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
     let address = pod.status.as_ref()?.pod_ip.as_ref()?;
     let endpoint = |port: u16| Endpoint {
         name: format!("port {port} of {}", workload.name.value),
-        // Names the NetworkPolicy that admits the client.
+        // There is no Service here. This name is used for the NetworkPolicy that admits the client.
         service: pod.name_any(),
         namespace: workload.namespace.value.clone(),
         url: format!("tcp://{address}:{port}"),

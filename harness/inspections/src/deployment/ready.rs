@@ -70,16 +70,16 @@ findings! {
         => format!("its pods cannot start without {}", objects.join(", "));
 }
 
-/// The shortest watch time: longer than a program that fails at startup needs to exit.
+/// The minimum time to watch the pods. It is long enough for a program that fails at startup to exit.
 const MIN_WATCH_TIME: Duration = Duration::from_secs(15);
 
-/// How long every container must have run by the end, since some fail late.
+/// How long every container must have run when the watch ends, since some containers fail only after a while.
 const MIN_CONTAINER_AGE: Duration = Duration::from_secs(60);
 
 /// [`MIN_CONTAINER_AGE`] for a smoke test, which should take less than a minute.
 const SMOKE_TEST_CONTAINER_AGE: Duration = Duration::from_secs(30);
 
-/// Caps the watch time for liveness probes that start later than a run can wait.
+/// The maximum time to watch the pods, even if a liveness probe has not run by then.
 const MAX_WATCH_TIME: Duration = Duration::from_secs(60);
 
 pub struct Ready;
@@ -202,8 +202,9 @@ impl Ready {
     }
 }
 
-/// Checks that the members of each store are connected, and that its proxies lead to it. The inferred stores are
-/// confirmed on the cluster first, but only if some store may have several members or a proxy.
+/// Checks that the members of each store (a database or message broker) are connected, and that the store's proxies
+/// reach it. Stores that Gauntlet inferred from the manifests are first confirmed on the cluster, but only if some
+/// store may have several members or a proxy.
 async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
     let may_have_proxy = planned.overlay_contract().stores().any(|store| stores::may_have_proxy(planned, store));
     if !may_be_replicated(planned.overlay_contract(), None) && !may_have_proxy {
@@ -285,10 +286,10 @@ fn record_undeclared_probes(ctx: &InspectionContext) {
     }
 }
 
-/// Checks for Services that NetworkPolicies close to all clients. Gauntlet's clients would not notice: the run's own
-/// policies admit them.
+/// Reports Services that no client can reach because of NetworkPolicies. Gauntlet's own clients would not notice this,
+/// because the run adds policies that admit them.
 fn check_admission(ctx: &InspectionContext) {
-    // Objects that were left out may admit clients too.
+    // Include the objects that this run did not deploy, since a NetworkPolicy among them may admit clients.
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::ANSWERS.id).when(Situation::NoFault);
     for (service, finding) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
@@ -296,7 +297,8 @@ fn check_admission(ctx: &InspectionContext) {
     }
 }
 
-/// Checks the Jobs whose end was not awaited: none may have failed meanwhile, or be running for too long.
+/// Checks the Jobs that the run did not wait for at startup. None of them may have failed since, or have been running
+/// for too long.
 async fn check_running_jobs(ctx: &InspectionContext) {
     /// Long enough for a Job to replace a failed pod.
     const WITHIN: Duration = Duration::from_secs(10);
@@ -491,7 +493,8 @@ fn running_since(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Since {
 /// Messages of events about failed liveness probes, by namespace and pod.
 type ProbeFailures = BTreeMap<(String, String), String>;
 
-/// The `failed` liveness probes that fail again. The kubelet tolerates a single failure, and so does this scenario.
+/// Waits for the `failed` liveness probes to run again, and returns those that fail again. The kubelet tolerates a
+/// single failure, and so does this scenario.
 async fn failing_liveness(ctx: &InspectionContext, failed: ProbeFailures) -> Result<ProbeFailures, Error> {
     let from = ready::now();
     let snapshot = ctx.view().snapshot();
@@ -601,7 +604,7 @@ impl<'a> Watched<'a> {
         self.first.retain(|name, _| last.contains_key(name));
     }
 
-    /// Pods that were restarted, lost their readiness or are among those with `failed` liveness probes.
+    /// The pods that restarted, lost their readiness, or failed a liveness probe according to `failed`.
     fn disturbed(&self, failed: &ProbeFailures) -> BTreeSet<String> {
         let restarted = running::pods(&restarts::restarts(&self.first, &self.last)).into_iter();
         let was_ready = |(namespace, pod): &&(String, String)| {
@@ -611,7 +614,8 @@ impl<'a> Watched<'a> {
         restarted.chain(failed).chain(self.lost.iter().cloned()).collect()
     }
 
-    /// `None` if no container of the workload was seen. `failed` are the liveness probes that failed meanwhile.
+    /// Whether the workload stayed ready, as a check result; `None` if none of its containers was seen. `failed` has
+    /// the liveness probes that failed during the watch.
     fn result(self, ctx: &InspectionContext, failed: &ProbeFailures) -> Option<CheckResult> {
         if self.first.is_empty() {
             return None;

@@ -12,7 +12,8 @@ use gauntlet_core::{Check, CheckResult, Situation, Subject};
 use gauntlet_stores::driver;
 use serde_json::Value;
 
-/// Returns a result of `scenario` for each promised setting whose value the manifests determine.
+/// Returns one check result for each store setting that the contract promises, if the setting's value can be determined
+/// from the manifests.
 pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);

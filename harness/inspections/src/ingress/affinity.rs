@@ -1,5 +1,5 @@
 //! Cookie affinity: ingress-nginx chooses a pod for a new client, and a cookie brings the client back to it. Gauntlet's
-//! nginx imitates this by hashing the cookie. Pure.
+//! nginx imitates this by hashing the cookie. Does no I/O.
 //!
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations,
 //! "Session Affinity" and "Service Upstream".
@@ -50,7 +50,7 @@ pub fn without_effect(route: &Route) -> Option<Finding> {
     has_pattern_as_cookie_path.then(|| Finding::from(CookieForPattern { path: route.path.clone() }))
 }
 
-/// Finds the pods of routes on which the controller chooses them by a cookie.
+/// Fills in `pods` for each route that has working cookie affinity.
 pub fn find_pods(routes: &mut [Route], objects: &[Value], pods: &[Arc<Pod>]) {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
@@ -59,7 +59,7 @@ pub fn find_pods(routes: &mut [Route], objects: &[Value], pods: &[Arc<Pod>]) {
     }
 }
 
-/// Addresses of the ready pods to which a route's Service sends.
+/// The addresses of the ready pods behind a route's Service.
 fn pod_addresses(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) -> Option<Vec<String>> {
     let (host, number) = route.backend.as_ref().ok()?.rsplit_once(':')?;
     let name = host.strip_suffix(&format!(".{}.svc", route.namespace))?;
@@ -120,7 +120,8 @@ pub fn balancer(route: &Route) -> Vec<String> {
     ]
 }
 
-/// The directive of a location. It sets the cookie anew each time, to the same value.
+/// The nginx directive that sets the cookie, for the route's `location` block. Every response sets the cookie again, to
+/// the same value.
 pub fn directive(route: &Route) -> Option<String> {
     upstream(route)?;
     let path = route.annotations.get("session-cookie-path").map_or(route.path.as_str(), String::as_str);
@@ -131,7 +132,7 @@ pub fn directive(route: &Route) -> Option<String> {
     ))
 }
 
-/// Pods that have answered, by their addresses.
+/// The addresses of the pods that answered the requests of an affinity test.
 #[derive(Debug, Default)]
 pub struct Visits {
     /// The pods that answered clients without cookies.

@@ -20,10 +20,10 @@ findings! {
     pub OtherStatus { url: String, status: u16 } = "other-status" => format!("{url} answers with {status}");
 }
 
-/// NetworkPolicies and DNS pick up new pods with a delay.
+/// How long to retry a route, because NetworkPolicies and DNS pick up new pods with a delay.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// Routes with a backend on which no pod answers: the last error for each URL.
+/// Requests each route that has a valid backend. Returns the URLs on which no pod answered, each with its last error.
 pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
     let mut silent = BTreeMap::new();
     let with_backend = routes.iter().filter(|route| route.backend.is_ok());
@@ -40,8 +40,8 @@ pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route
     silent
 }
 
-/// Why an answer proves nothing about the real program: a route leads to a port on which only its stub is known to
-/// listen.
+/// Returns a finding if a route leads to a port that no container declares. Gauntlet's stub answers on such a port, but
+/// the real program may not, so the answer proves nothing.
 pub fn undeclared(ctx: &DeploymentContext, routes: &[&Route]) -> Option<Finding> {
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
     let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;

@@ -1,5 +1,5 @@
 //! Certificates of Ingresses: which Secrets ingress-nginx searches for a host's certificate, and whether clients accept
-//! that certificate. Pure.
+//! that certificate. Does no I/O.
 
 use super::table::Owner;
 use gauntlet_core::manifests::certificate::{entries_naming, first_in};
@@ -46,7 +46,7 @@ impl Host {
     }
 }
 
-/// The hosts of all Ingresses that have a Secret.
+/// The Ingress hosts that have at least one TLS Secret.
 pub fn hosts(objects: &[Value]) -> Vec<Host> {
     all_hosts(objects).into_iter().filter(|host| !host.secrets.is_empty()).collect()
 }
@@ -140,8 +140,8 @@ pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<Strin
     }
 }
 
-/// Why clients of a host reject the certificate that a handshake presented, in DER. `default` is the controller's
-/// default certificate, in PEM. The issuer is not verified.
+/// Why clients of `host` would reject the certificate from a TLS handshake. `presented` is that certificate, in DER.
+/// `default` is the controller's default certificate, in PEM. The issuer is not verified.
 pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> Option<Finding> {
     let presented = CertificateDer::from(presented);
     if CertificateDer::from_pem_slice(default.as_bytes()).is_ok_and(|default| default == presented) {
@@ -154,7 +154,7 @@ pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> 
 /// Whether a certificate is for a host.
 ///
 /// # Errors
-/// Why it is not.
+/// The certificate cannot be parsed, or is not valid for the host.
 fn covers(certificate: &CertificateDer<'_>, host: &str) -> Result<(), String> {
     let certificate = ParsedCertificate::try_from(certificate).map_err(|error| error.to_string())?;
     let host = host.replacen("*.", "any.", 1);
@@ -198,15 +198,15 @@ fn key_problem(certificate: CertificateDer<'static>, key: &[u8]) -> Option<Certi
 pub enum CertificateProblem {
     NoCertificate,
     NoPrivateKey,
-    /// `tls.crt` holds no PEM certificate, with the parser's error.
+    /// `tls.crt` holds no PEM certificate. `message` is the parser's error.
     UnreadableCertificate {
         message: String,
     },
-    /// `tls.key` holds no PEM private key, with the parser's error.
+    /// `tls.key` holds no PEM private key. `message` is the parser's error.
     UnreadablePrivateKey {
         message: String,
     },
-    /// The certificate does not match the host, with the verifier's error.
+    /// The certificate does not match the host. `message` is the verifier's error.
     OtherHost {
         message: String,
     },

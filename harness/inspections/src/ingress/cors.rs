@@ -1,5 +1,5 @@
 //! CORS: how ingress-nginx interprets the annotations, and whether preflight responses match their author's intent.
-//! Pure.
+//! Does no I/O.
 //!
 //! The author's intent and the controller's behaviour can differ: the controller treats a list of origins that it
 //! cannot parse as `*`, and ignores an origin without a scheme.
@@ -29,8 +29,8 @@ const DEFAULT_METHODS: &str = "GET, PUT, POST, DELETE, PATCH, OPTIONS";
 /// An origin that no annotation names.
 const FOREIGN_ORIGIN: &str = "https://foreign.invalid";
 
-/// Directives of a location that answer preflights. Other responses get no CORS headers here: the preflight decides
-/// access.
+/// The nginx directives that answer CORS preflight requests, for a `location` block. Other responses get no CORS
+/// headers, because the preflight decides access.
 pub fn directives(annotations: &Annotations) -> String {
     if boolean(annotations, "enable-cors") != Some(true) {
         return String::new();

@@ -1,5 +1,6 @@
-//! Credentials that an Ingress requires. ingress-nginx denies routes whose credentials are missing. Other routes are
-//! proxied as if the client were authenticated: testing that nginx rejects other clients would not test the deployment.
+//! Handles Ingresses that require authentication. As in ingress-nginx, a route is denied if the Secret with its
+//! credentials is missing. Other routes are proxied as if the client were authenticated, because rejecting
+//! unauthenticated clients would test only nginx, and not the deployment.
 
 use super::table::{Annotations, Route};
 use gauntlet_cluster::access::error_message;
@@ -42,7 +43,8 @@ pub async fn deny_without(ctx: &ResultContext, routes: &mut [Route]) {
     }
 }
 
-/// Why ingress-nginx denies a route whose Secret has these keys, or is not there.
+/// Why ingress-nginx denies a route, if it does. `keys` are the keys of the route's Secret, or `None` if the Secret
+/// does not exist.
 fn denial(annotations: &Annotations, secret: &str, keys: Option<&BTreeSet<String>>) -> Option<Finding> {
     // In an `auth-map` Secret each key is a user.
     let is_map = annotations.get("auth-secret-type").is_some_and(|kind| kind == "auth-map");

@@ -1,4 +1,5 @@
-//! The settings of ingress-nginx that Gauntlet's nginx leaves out, and the checks that each can affect. Pure.
+//! Gauntlet tests Ingresses through its own nginx, which implements only some settings of ingress-nginx. This module
+//! finds the settings that are not implemented, and the checks that each can affect. Does no I/O.
 //!
 //! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration, "Annotations" and "ConfigMap".
 
@@ -78,7 +79,8 @@ fn affects(setting: &str, check: &str) -> bool {
     known.is_none_or(|(_, checks)| checks.iter().any(|kind| kind.name == check))
 }
 
-/// The annotations for a controller that are not implemented; those of ingress-nginx without their prefix.
+/// The Ingress's controller annotations that Gauntlet's nginx does not implement. Annotations of ingress-nginx are
+/// returned without their prefix.
 fn annotations(ingress: &Manifest) -> impl Iterator<Item = &str> {
     entries(&ingress.object["metadata"]["annotations"]).filter_map(|(name, value)| {
         match name.strip_prefix(ANNOTATIONS) {

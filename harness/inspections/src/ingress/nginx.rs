@@ -1,7 +1,8 @@
-//! The configuration of an nginx that serves routes as ingress-nginx does, with the annotations that decide whether and
-//! for how long a request gets through. Pure.
+//! Generates an nginx configuration that serves routes as ingress-nginx does. It implements the annotations that decide
+//! whether a request gets through, and when it times out. Does no I/O.
 //!
-//! Rules: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, and the same for its defaults.
+//! The rules and their defaults come from
+//! kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations.
 
 use super::proxy::{PLAIN_PORT, PORT, TLS_PORT};
 use super::table::{PathKind, Route};
@@ -33,8 +34,8 @@ fn certificate(server: &str) -> String {
 
 /// The nginx configuration for all routes, with one server for each host. Of two equal paths, the first wins.
 ///
-/// Only `ssl_protocols` limits the TLS versions: above security level 0,
-/// OpenSSL 3 fails every handshake older than 1.2.
+/// The configuration sets OpenSSL's security level to 0, so that only `ssl_protocols` limits the TLS versions. At
+/// higher levels, OpenSSL 3 fails every handshake older than TLS 1.2.
 pub fn configuration(routes: &[Route], tls: &Tls) -> String {
     let mut hosts: BTreeMap<Option<&str>, Vec<&Route>> = BTreeMap::new();
     for route in routes {
@@ -93,7 +94,8 @@ fn server_start(host: Option<&str>) -> String {
     format!("  server {{\n    server_name {};\n", host.unwrap_or(DEFAULT_SERVER))
 }
 
-/// The value of a directive in the location that serves a route, whichever Ingress that location comes from.
+/// The value of a directive in the `location` block that serves a route. That block may come from another Ingress with
+/// the same host and path.
 pub fn setting<'a>(configuration: &'a str, route: &Route, directive: &str) -> Option<&'a str> {
     let (_, server) = configuration.split_once(&server_start(route.host.as_deref()))?;
     let (server, _) = server.split_once("\n  }\n")?;
@@ -107,12 +109,13 @@ fn is_on(route: &Route, annotation: &str) -> bool {
     route.annotations.get(annotation).is_some_and(|value| value == "true")
 }
 
-/// Whether the route's path is a regex, which `use-regex` or `rewrite-target` makes it.
+/// Whether the route's path is a regex. The annotations `use-regex` and `rewrite-target` both turn it into one.
 fn is_pattern(route: &Route) -> bool {
     is_on(route, "use-regex") || route.annotations.contains_key("rewrite-target")
 }
 
-/// A prefix means whole parts of a path: `/api` is for `/api` and `/api/x`, and not for `/apis`.
+/// The nginx `location` patterns for a route. A prefix matches whole path segments: `/api` matches `/api` and `/api/x`,
+/// but not `/apis`.
 fn locations(route: &Route) -> Vec<String> {
     let path = &route.path;
     match route.kind {
@@ -137,7 +140,7 @@ fn directives(route: &Route) -> String {
     };
     let rewrite =
         route.annotations.get("rewrite-target").map(|to| format!("      rewrite \"(?i){}\" {to} break;\n", route.path));
-    // A preflight is answered before anything is rewritten, and counts for no limit.
+    // A CORS preflight is answered before the path is rewritten, and does not count against the rate limit.
     format!(
         "{}{}{}{}{}      client_max_body_size {size};
       proxy_http_version 1.1;

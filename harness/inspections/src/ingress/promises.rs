@@ -23,10 +23,11 @@ findings! {
         => format!("{url}: {message}, before any timeout of nginx had expired");
 }
 
-/// The most new clients to try until two pods have answered; with two pods a few are nearly always enough.
+/// The maximum number of new clients to try until two different pods have answered. A few are nearly always enough.
 const NEW_CLIENTS: usize = 20;
 
-/// How often one client comes back. With two pods and no affinity it stays at one by chance in 1 of 1,000 runs.
+/// How many requests the returning client sends. With two pods and no affinity, the chance that all of them reach the
+/// client's first pod is about 1 in 1,000.
 const RETURN_VISITS: usize = 10;
 
 /// An Ingress, and its routes on which pods answer.
@@ -178,8 +179,8 @@ impl Promises<'_> {
         })
     }
 
-    /// Tries each version with the default server, since the controller has the same versions for all hosts. Its
-    /// certificate works with every version, whereas a host's own may not.
+    /// Tries each TLS version against nginx's default server, since the controller offers the same versions for all
+    /// hosts. The default certificate works with every version, whereas a host's own certificate may not.
     async fn tls_versions(&self) -> Option<CheckResult> {
         let wanted = self.wanted.get("ssl-protocols").filter(|_| !self.routes.is_empty())?;
         let check = self.check(TLS_VERSIONS, &["ssl-protocols"]);

@@ -1,5 +1,5 @@
-//! Gauntlet's nginx, run with the namespace and labels of the ingress-nginx controller, so that the same
-//! NetworkPolicies admit it. Likewise for Traefik.
+//! Runs Gauntlet's own nginx or Traefik as a stand-in for the cluster's ingress controller. The pod has the
+//! controller's namespace and labels, so that the same NetworkPolicies admit it.
 
 use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
@@ -15,10 +15,11 @@ const NAMESPACE: &str = "ingress-nginx";
 const LABELS: [(&str, &str); 2] =
     [("app.kubernetes.io/name", "ingress-nginx"), ("app.kubernetes.io/component", "controller")];
 
-/// An image with nginx. Embedded clusters run the host's nginx for it.
+/// An image with nginx. Gauntlet's embedded cluster runs the host's nginx instead of this image.
 const IMAGE: &str = "registry.k8s.io/ingress-nginx/controller:v1.13.2";
 
-/// An image with Traefik. Its name differs from those that deployments use, which may have stubs.
+/// An image with Traefik. It has a different name than the Traefik images that deployments use, because those may be
+/// replaced by stubs.
 const TRAEFIK: &str = "ghcr.io/traefik/traefik:v3.6.7";
 
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
@@ -128,7 +129,7 @@ impl<'a> Proxy<'a> {
         Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }
 
-    /// Requests a URL, and asks a stub to delay its response by so many seconds.
+    /// Requests a URL. If a stub serves the URL, it is asked to delay its response by `seconds`.
     ///
     /// # Errors
     /// Why there was no answer.
@@ -160,7 +161,7 @@ impl<'a> Proxy<'a> {
         self.component.request((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
     }
 
-    /// Sends so many requests at once, from one address.
+    /// Sends `count` requests at once, from one address.
     ///
     /// # Errors
     /// One of them had no answer.

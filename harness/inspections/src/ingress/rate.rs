@@ -1,4 +1,4 @@
-//! Rate limits: how ingress-nginx interprets `limit-rps`, and whether a burst of requests hits the limit. Pure.
+//! Rate limits: how ingress-nginx interprets `limit-rps`, and whether a burst of requests hits the limit. Does no I/O.
 
 use super::proxy::Burst;
 use super::table::{Annotations, Route};
@@ -28,7 +28,7 @@ const DEFAULT_BURST_MULTIPLIER: u32 = 5;
 /// The rate to assume if a limit is intended but its value is not a number.
 const ASSUMED_RATE: u32 = 50;
 
-/// The highest rate that one client can exceed.
+/// The highest rate limit that can be tested, because a single client must be able to exceed it.
 const MAX_TESTABLE_RATE: u32 = 100;
 
 /// A rate limit per client address.
@@ -50,7 +50,7 @@ fn effective_limit(annotations: &Annotations) -> Option<Limit> {
     })
 }
 
-/// The intended limit; a non-numeric value also counts as one.
+/// The limit that the author of the annotations intended. If `limit-rps` is not a number, [`ASSUMED_RATE`] is used.
 pub fn wanted(annotations: &Annotations) -> Option<Limit> {
     let is_intended = annotations.get("limit-rps").is_some_and(|rate| rate != "0");
     is_intended.then(|| {
@@ -96,7 +96,7 @@ pub fn zone(route: &Route) -> Option<String> {
     Some(format!("  limit_req_zone $binary_remote_addr zone={name}:1m rate={}r/s;\n", limit.rate))
 }
 
-/// The directive of a location.
+/// The `limit_req` directive, for the route's `location` block.
 pub fn directive(route: &Route) -> Option<String> {
     let limit = effective_limit(&route.annotations)?;
     Some(format!("      limit_req zone={} burst={} nodelay;\n", name(route, limit), limit.burst))

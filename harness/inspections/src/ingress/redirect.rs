@@ -1,4 +1,5 @@
-//! The redirect from HTTP to HTTPS: when ingress-nginx sends one, and whether an answer is one. Pure.
+//! The redirect from HTTP to HTTPS: decides when ingress-nginx redirects, and checks whether a response is such a
+//! redirect. Does no I/O.
 //!
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations, "Server-side HTTPS enforcement
 //! through redirect".
@@ -17,7 +18,7 @@ findings! {
 /// Either annotation requests the redirect.
 pub const ANNOTATIONS: [&str; 2] = ["force-ssl-redirect", "ssl-redirect"];
 
-/// The directive of a location.
+/// The nginx directive that redirects plain HTTP, for the route's `location` block.
 pub fn directive(route: &Route) -> Option<String> {
     let is_forced = boolean(&route.annotations, "force-ssl-redirect") == Some(true);
     let is_on_by_default = route.is_tls && boolean(&route.annotations, "ssl-redirect") != Some(false);
@@ -25,12 +26,14 @@ pub fn directive(route: &Route) -> Option<String> {
         .then(|| format!("      if ($server_port = {PLAIN_PORT}) {{ return 308 https://$host$request_uri; }}\n"))
 }
 
-/// Whether an annotation requests the redirect. The controller's default alone is not a promise.
+/// Whether an annotation requests the redirect. If the controller only redirects by default, the redirect is not
+/// checked.
 pub fn is_wanted(wanted: &Annotations) -> bool {
     ANNOTATIONS.iter().any(|name| wanted.get(*name).is_some_and(|value| !means_no(value)))
 }
 
-/// What is wrong with the answer to a request over plain HTTP. A program may redirect by itself.
+/// What is wrong with the response to a plain HTTP request. Any redirect to HTTPS is accepted, whether it comes from
+/// the controller or from the application.
 pub fn mistake(answer: &Response) -> Option<Finding> {
     let status = answer.status;
     let location = answer.location.as_deref().unwrap_or_default();

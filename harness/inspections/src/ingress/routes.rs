@@ -33,7 +33,7 @@ findings! {
     NoIngressToService = "no-ingress-to-service" => "no Ingress leads to a Service of the deployment";
 }
 
-/// No idle connection test starts after this, so that the scenario meets its deadline.
+/// No test of an idle connection starts after this much time has passed, so that the scenario meets its deadline.
 const IDLE_TEST_BEGINS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct IngressRoutes;
@@ -171,10 +171,10 @@ async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>
     probe_endpoints(&ctx.with_endpoints(controller_endpoints)).await.map(|()| true)
 }
 
-/// Fails the promises about Ingresses that have no route.
+/// Records a failure for each Ingress that the contract promises, but that has no route in the deployment.
 fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
-    // A contract entry may match an Ingress of another name. But a route that is already described by the entry with
-    // its own Ingress's name must not also satisfy the entry of a missing Ingress.
+    // A contract entry may match an Ingress with a different name. But if a route already has an entry under its own
+    // Ingress's name, it must not also satisfy the entry for a missing Ingress.
     let is_described = |route: &Route| {
         let entries = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
         let entries = entries.filter(|entry| entry.host.is_none() || entry.host == route.host);

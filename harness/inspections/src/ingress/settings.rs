@@ -90,7 +90,7 @@ pub async fn annotations(
     }
 }
 
-/// How many requests each second a contract has clients send to the host of a route.
+/// The number of requests per second that clients send to the route's host, according to the contract.
 fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
     let deployment = ctx.overlay_contract();
     let asked = deployment
@@ -190,7 +190,7 @@ pub async fn certificates(ctx: &ResultContext) {
     }
 }
 
-/// Fails the promise, if any, that an Ingress has a certificate. Returns whether the contract has such a promise.
+/// Records a failure if the contract promises a certificate for this Ingress. Returns whether it does.
 fn record_absent_certificate(ctx: &ResultContext, ingress: Owner<'_>) -> bool {
     let is_promised = |entry: &Ingress| entry.tls.is_some() && entry.promise.is_some();
     let has_promise = entries(ctx, ingress).into_iter().any(is_promised);
@@ -246,7 +246,7 @@ pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     !is_generated || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
 }
 
-/// Why none of a host's Secrets has a certificate that clients accept. Empty if one of them has.
+/// Why none of a host's Secrets has a certificate that clients accept. Empty if any Secret has such a certificate.
 ///
 /// # Errors
 /// The name of a Secret, and why its certificate could not be read.

@@ -1,4 +1,4 @@
-//! The routes of Ingresses: which host and path lead to which port of which Service. Pure.
+//! The routes of Ingresses: which host and path lead to which port of which Service. Does no I/O.
 
 use gauntlet_conformance::identity;
 use gauntlet_core::contract::policy::Ingress;
@@ -27,7 +27,7 @@ pub struct Route {
     pub host: Option<String>,
     pub path: String,
     pub kind: PathKind,
-    /// `name.namespace.svc:port`, or why it leads nowhere.
+    /// The backend as `name.namespace.svc:port`, or the reason why the route has no usable backend.
     pub backend: Result<String, Finding>,
     /// Whether its Service points outside the deployment: an ExternalName, or manually managed endpoints.
     pub leads_out: bool,
@@ -36,7 +36,7 @@ pub struct Route {
     pub secret: Option<String>,
     /// Whether the controller has a certificate for its host.
     pub is_tls: bool,
-    /// Addresses of the pods behind it, where the controller chooses among them by a cookie.
+    /// The addresses of the backend's pods. Set only if the route uses cookie affinity.
     pub pods: Vec<String>,
 }
 
@@ -145,7 +145,7 @@ impl Route {
         (&self.namespace, &self.ingress)
     }
 
-    /// A URL that matches the route. For a regular expression, the part before the first metacharacter.
+    /// A URL that matches the route. If the path is a regex, the URL has only the part before the first metacharacter.
     pub fn url(&self) -> String {
         let host = self.host.as_deref().unwrap_or("any.example").replacen("*.", "any.", 1);
         let path = self.plain_path();
