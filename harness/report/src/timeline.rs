@@ -83,7 +83,8 @@ impl ScenarioTimeline {
             Event::DiagnosticsCollected { file, .. } => self.diagnostics.push(file.clone()),
             Event::TrialFinished { .. } => self.to_ms = Some(at),
             Event::ScenarioFinished { observations, .. } => {
-                // Keep the end time of a search's trial, whose outcome is reported long after the trial ended.
+                // Do not overwrite an end time from `TrialFinished`. `gauntlet search` reports the outcome of a trial
+                // long after that trial has ended.
                 self.to_ms.get_or_insert(at);
                 for window in &mut self.faults {
                     let record =

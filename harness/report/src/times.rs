@@ -1,4 +1,5 @@
-//! Time spent in a run, by scenario phase and by stage.
+//! Adds up the time that a run spent in each phase of its scenarios, and in each stage of the run, such as bringing up
+//! the cluster.
 
 use gauntlet_core::event::{Event, Phase, Record, Stage};
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Fits prose and shell commands into the width of a terminal. Pure.
+//! Fits prose and shell commands into the width of a terminal. Does no I/O.
 
 use gauntlet_core::terminal::printable;
 use gauntlet_core::words::shortened;

@@ -15,7 +15,7 @@ pub struct Progress {
     done: usize,
     /// The total expected time of the finished scenarios.
     done_ms: u64,
-    /// The latest status of a search, and its time.
+    /// The latest status of `gauntlet search`, and the time at which that status was reported.
     search: Option<(Status, u64)>,
 }
 
@@ -79,7 +79,8 @@ impl Progress {
     }
 }
 
-/// `7m05s left, 41 proven faults, 1 finding`
+/// Formats the progress of `gauntlet search`, such as `7m05s left, 41 proven faults, 1 finding`. `age_ms` is the time
+/// since `status` was reported.
 fn of_search(status: Status, age_ms: u64) -> String {
     let left = match status.left_ms.saturating_sub(age_ms) / 1000 {
         0 => "no time left for rounds".to_owned(),

@@ -1,4 +1,4 @@
-//! What Gauntlet did to a system, apart from faults.
+//! Describes the actions that Gauntlet took on a system and that are not faults, such as pod evictions.
 
 use gauntlet_core::timeline::Action;
 

@@ -1,4 +1,4 @@
-//! Outcomes, summaries and moments of check results.
+//! Text for the result of a check: its outcome, a summary of its failure, and the moment at which it failed.
 
 use gauntlet_core::checks::findings::{HistoryChecked, Losses};
 use gauntlet_core::event::RunHeader;
@@ -6,7 +6,8 @@ use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Outcome};
 
-/// Explains why a check of an unconfirmed promise can only be a warning or be skipped.
+/// The reason that reports give if the user has not yet confirmed a promise in the contract. A check of such a promise
+/// cannot fail: it gives a warning or is skipped.
 pub const NOT_CONFIRMED: &str = "the promise is not confirmed";
 
 /// The label of a result's outcome.
@@ -22,7 +23,7 @@ pub fn word(result: &CheckResult) -> &'static str {
 }
 
 /// The result's finding as text. A caveat is appended if the promise is unconfirmed, or if the check passed but
-/// verified only settings. The latter can be detected only with the run's `header`.
+/// verified only settings because the real program did not run. The second caveat needs the run's `header`.
 pub fn observed(header: Option<&RunHeader>, result: &CheckResult) -> String {
     let finding = &result.finding;
     match header.and_then(|header| header.absent_program(result)) {
@@ -49,8 +50,8 @@ pub fn summary(result: &CheckResult) -> Option<String> {
     }
 }
 
-/// Whether the finding's first line repeats the [`summary`], and adds only examples of the keys or records that
-/// Gauntlet's clients wrote. The terminal omits such a line; the HTML report and the JUnit file show it.
+/// Whether the finding's first line only repeats the [`summary`] with examples of the affected keys or records. The
+/// terminal omits such a line; the HTML report and the JUnit file show it.
 pub fn lists_examples(result: &CheckResult) -> bool {
     result.finding.is::<Losses>() || result.finding.is::<HistoryChecked>()
 }

@@ -7,7 +7,7 @@ use gauntlet_core::{Metric, Subject, Unit, names};
 /// The significant digits of a measurement.
 const DIGITS: i32 = 3;
 
-/// `failover time`, `acknowledged writes lost (redis)`
+/// The name of a metric in reports, such as `failover time` or `acknowledged writes lost (redis)`.
 pub fn name(id: &MetricId, subject: Option<&Subject>) -> String {
     let quantity = match id.as_str() {
         names::ACKNOWLEDGEMENTS_FORGOTTEN => "acknowledgements lost on leader failover".to_owned(),
@@ -37,7 +37,7 @@ pub fn title(metric: &Metric) -> String {
     name(&metric.id, metric.subject.as_ref())
 }
 
-/// `9.1 s`
+/// The metric's value with its unit, such as `9.1 s`.
 pub fn value(metric: &Metric) -> String {
     quantity(metric.value, metric.unit)
 }

@@ -1,11 +1,11 @@
 //! Text that all reports share. The messages of findings are not here: each finding defines its own.
 //!
-//! - [`check`]: outcomes, summaries and moments of checks
-//! - [`verdict`]: reasons for a scenario's verdict; controls
+//! - [`check`]: the outcome of a check, and how and when it failed
+//! - [`verdict`]: reasons for a scenario's verdict, and the results of baselines without the fault
 //! - [`metric`]: names of metrics
 //! - [`promise`]: results of promises, and why some were not checked
-//! - [`quote`]: messages of servers
-//! - [`resolved_image`]: what ran for an image
+//! - [`quote`]: removes repetitions from quoted server messages
+//! - [`resolved_image`]: whether the real image ran, or what replaced it
 //! - [`action`]: what Gauntlet did apart from faults
 
 pub mod action;

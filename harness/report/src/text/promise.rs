@@ -7,10 +7,11 @@ use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::words::list;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The heading of the promises whose settings are as promised, but whose enforcing program did not run.
+/// The heading for promises whose settings are correct, but whose behavior was not tested because the program that
+/// enforces the promise did not run.
 const ONLY_SETTINGS: &str = "passed, but only the settings were checked";
 
-/// The heading of the promises of which some checks passed, and the others did not run.
+/// The heading for promises that were checked in part: some checks passed, and the others did not run.
 const NOT_ALL_CHECKS: &str = "passed, but not all checks ran";
 
 /// The label of a promise whose failures are all expected.
@@ -33,7 +34,7 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
     }
 }
 
-/// The label of a promise's result with a short reason, by which promises are grouped and counted.
+/// The label of a promise's result, with a short reason. Reports group and count promises by this label.
 fn group(result: &PromiseResult<'_>) -> String {
     match result {
         PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => NOT_ALL_CHECKS.to_owned(),

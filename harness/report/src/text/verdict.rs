@@ -4,7 +4,8 @@ use gauntlet_core::coverage;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Observations, Outcome, Verdict};
 
-/// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that seem to fail.
+/// Lists the reasons why a scenario did not pass, one sentence each. For an inconclusive scenario, errors and missing
+/// proofs (for example, that a fault took effect) come first, followed by the checks that may have failed.
 pub fn reasons(verdict: &Verdict, observations: &Observations) -> Vec<String> {
     let results_with = |outcome: Outcome| observations.checks.iter().filter(move |result| result.outcome == outcome);
     let failed = || results_with(Outcome::Failed).map(|result| format!("{}: {}", result.check.title(), result.finding));
@@ -19,8 +20,8 @@ pub fn reasons(verdict: &Verdict, observations: &Observations) -> Vec<String> {
     }
 }
 
-/// Lists what remains unclear in a failed scenario: its errors and missing proofs, then the failed checks that are in
-/// doubt because of them.
+/// Lists what remains unclear in a failed scenario. Errors and missing proofs come first. They are followed by the
+/// failed checks whose results cannot be trusted because of these errors or missing proofs.
 pub fn left_open(observations: &Observations) -> Vec<String> {
     let unproven =
         observations.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, observations)));
