@@ -4,7 +4,8 @@
 //! - [`causes`]: what led to a failure
 //! - [`network`]: connectivity between pods
 //!
-//! No scenario names a system: everything specific to one comes from the contract.
+//! No scenario has code for a particular system under test. All such details come from the system's contract
+//! (`system.yaml`).
 
 pub mod causes;
 pub mod network;

@@ -1,5 +1,6 @@
-//! Tests of the bundled mutants: each scenario, promise and check has a mutant, which proves that it can fail. Expected
-//! failures link to their findings.
+//! Tests of the bundled mutants. A mutant is a deployment with one deliberate defect. Each scenario, promise and check
+//! must have a mutant, to prove that it can fail. Each expected failure in a contract must link to its entry in
+//! `FINDINGS.md`.
 
 use crate::registry;
 use crate::systems;
@@ -23,7 +24,7 @@ fn bundled() -> Vec<(Contract, Vec<Mutant>)> {
     names.iter().map(read).collect()
 }
 
-/// The scenarios that are built in, and the tests of this bundled system.
+/// The built-in scenarios, and the custom tests of this bundled system.
 fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
     registry::of_system(&systems::load(&contract.name).unwrap().directory).unwrap()
 }
@@ -68,8 +69,8 @@ fn every_promise_has_a_mutant() {
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
 }
 
-/// Checks that never fail: controls (which pass or are inconclusive), checks that only warn, and checks that report an
-/// untested subject or a faulty client.
+/// Checks that never fail, and so need no mutant: controls (baselines without the fault, which pass or are
+/// inconclusive), checks that only warn, and checks that report an untested subject or a faulty client.
 const NEVER_FAILED: &[&str] = &[
     "client-works",
     "needs-no-spare-node",

@@ -18,7 +18,7 @@ use gauntlet_stores::stores;
 use gauntlet_stores::volumes::section::VolumePromise;
 use std::path::Path;
 
-/// The scenarios that only look at the deployment.
+/// The scenarios that inspect the deployment without disturbing it.
 const INSPECTIONS: &[&dyn Scenario] = &[
     &deployment::Conformance,
     &deployment::Manifests,
@@ -126,7 +126,8 @@ mod tests {
         }
     }
 
-    /// Reports name the scenario that judges a promise, to explain why the promise was not checked.
+    /// Every promise needs a scenario that checks it. If the promise was not checked, reports name that scenario to
+    /// explain why.
     #[test]
     fn every_promise_of_a_bundled_system_has_a_judge() {
         let mut need_the_real_program = BTreeSet::new();

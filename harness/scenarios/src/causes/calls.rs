@@ -1,5 +1,5 @@
-//! Explains the failure of a workload by its calls that were seen to fail. A call fails if a NetworkPolicy drops it, if
-//! its host name or port does not exist, or if the Kubernetes API denies it.
+//! Finds failed network calls that explain why a workload failed. A call fails if a NetworkPolicy drops it, if its host
+//! name or port does not exist, or if the Kubernetes API denies it.
 
 use super::fields::with_value;
 use super::suspects::FailedCheck;
@@ -18,8 +18,8 @@ findings! {
     };
 }
 
-/// The maximum number of failed calls to report for one workload. A program that cannot reach one peer often reaches
-/// none.
+/// The maximum number of failed calls to report for one workload. When one call fails, the workload's other calls often
+/// fail too, so a longer list adds little.
 const MAX_CALLS: usize = 2;
 
 pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
@@ -39,7 +39,8 @@ pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     failed_check.workloads.iter().filter(|_| is_failing).flat_map(causes_for).collect()
 }
 
-/// The cause of a workload's request that the API has denied. `None` for any other finding.
+/// Explains why the Kubernetes API denied a workload's request: its ServiceAccount lacks the permission. `None` if
+/// `finding` is not about a denied request.
 pub(super) fn denied(failed_check: &FailedCheck<'_>, caller: &Manifest, finding: &Finding) -> Option<Cause> {
     let account = finding.values.get("account").filter(|_| finding.values.contains_key("request"))?.as_str()?;
     let workload = failed_check.manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, caller))?;

@@ -1,5 +1,5 @@
-//! Why data was lost with a pod or a container. The rules look at where a store's server keeps its data, and at whether
-//! an application has any persistent storage.
+//! Explains why data was lost when a pod was replaced or a container restarted. The rules check where a store's server
+//! keeps its data, and whether an application has any persistent storage.
 
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
@@ -52,8 +52,9 @@ pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 /// Finds applications without a persistent volume whose pod was replaced right after the lost writes.
 pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let Some(loss) = loss::lost_writes(failed_check).filter(|_| failed_check.is_of_records()) else { return vec![] };
-    // Lost writes may be the fault of a store, if the deployment has one. The application is then suspected only if
-    // earlier writes survived, which shows that it forwards records to the store with a delay.
+    // If the deployment has a store, the store may have lost the writes. In that case, suspect the application only if
+    // earlier writes survived. That pattern suggests that the application buffers records before it sends them to the
+    // store.
     if loss.others_before == 0 && failed_check.failure.deployment.stores().any(|store| !store.is_cache()) {
         return vec![];
     }
@@ -79,8 +80,8 @@ fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<
     Some(Cause::guess(finding, Field::new(workload.manifest, "volumes")))
 }
 
-/// Why a store lost data when its container started again: its data directory did not survive, or it had not saved the
-/// data.
+/// Explains why a store lost data when its container restarted: either its data directory did not survive, or the store
+/// had not yet saved the data.
 fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_check_subject: bool) -> Option<Cause> {
     let workload = failed_check.manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
     let main_container = failed_check.failure.deployment.workload(workload.name)?.main_container();

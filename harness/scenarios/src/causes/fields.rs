@@ -5,7 +5,7 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list};
 use serde_json::Value;
 
-/// Finds the first field outside of `metadata` for whose value, as text, `accepts` returns true.
+/// Finds the first field whose value, as text, satisfies `accepts`. Does not search `metadata`, `kind` or labels.
 pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) -> Option<Field> {
     let fields = manifest.object.as_object()?.iter().filter(|(key, _)| !["metadata", "kind"].contains(&key.as_str()));
     let (path, value) = fields.into_iter().find_map(|(key, value)| find(key.clone(), value, accepts))?;
@@ -30,7 +30,7 @@ fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> O
     }
 }
 
-/// The first of `keys` that the object's `spec` has, or the first of `keys` if it has none of them.
+/// The field of the object's `spec` for the first of `keys` that is set. If none is set, uses the first key.
 pub(super) fn spec_field(manifest: &Manifest, keys: &[&str]) -> Field {
     let spec = &manifest.object["spec"];
     let key = keys.iter().find(|key| !spec[**key].is_null()).or(keys.first()).copied().unwrap_or_default();
@@ -55,10 +55,10 @@ pub(super) fn mount_of<'a>(container: &'a Value, path: &str) -> Option<&'a Value
     covering.max_by_key(|mount| mount_path(mount).len())
 }
 
-/// Whether a volume of the workload is a PVC, or a directory of the node.
+/// Whether the data on a volume survives the deletion of its pod, as it does on a PVC or a `hostPath` volume.
 pub(super) fn outlasts_pod(workload: &Workload<'_>, volume: &Value) -> bool {
     let pod_volume = list(workload.spec(), "volumes").find(|declared| declared["name"] == *volume);
-    // A StatefulSet's template takes the place of a volume of the same name.
+    // In a StatefulSet, an entry of `volumeClaimTemplates` overrides a pod volume of the same name.
     list(&workload.manifest.object["spec"], "volumeClaimTemplates")
         .any(|template| template["metadata"]["name"] == *volume)
         || pod_volume.is_some_and(|declared| {

@@ -20,8 +20,8 @@ findings! {
     LintFindingIn { object: String, finding: Finding } = "lint-finding-in" => format!("{object}: {finding}");
 }
 
-/// Maps the codes of findings to the keys of `spec` that the findings are about. Lists only findings whose values do
-/// not name a field.
+/// Maps the code of a lint finding to the keys of `spec` that the finding is about. A finding needs an entry here only
+/// if it does not name the field itself.
 const SPEC_KEYS_BY_CODE: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
@@ -32,7 +32,7 @@ const SPEC_KEYS_BY_CODE: [(&[&str], &[&str]); 4] = [
     (&["pvc-held-in-update", "directory-shared-in-update", "no-place-for-surge"], &["strategy"]),
 ];
 
-/// The fields of the findings that a check has listed.
+/// If the failed check lists problems in the manifests, returns the manifest field of each problem as a cause.
 pub(super) fn in_manifests(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let Some(InManifests { findings }) = failed_check.result.finding.read() else { return vec![] };
     let causes_for = |manifest: &&Manifest| {
@@ -70,7 +70,8 @@ pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     causes
 }
 
-/// The findings of a Service that does not answer, and of the routes that lead to it.
+/// The lint findings about a Service that does not answer, and about the Ingresses and Gateway API routes that lead to
+/// that Service.
 pub(super) fn service_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let Some(service) = failed_check.service.filter(|_| failed_check.result.check.is(SERVICE_ANSWERS)) else {
         return vec![];
@@ -113,7 +114,8 @@ fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     {
         return Field::new(manifest, path);
     }
-    // A value names an object as `Kind name`, so compare only its last word.
+    // A finding's value may name an object as `Kind name`, while the manifest has only the name. So compare only the
+    // value's last word.
     let exact = ["key", "port", "object", "pvc", "volume", "service", "path"].into_iter().filter_map(text);
     let exact =
         exact.into_iter().find_map(|value| with_value(manifest, &|written| value.rsplit(' ').next() == Some(written)));

@@ -40,7 +40,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    /// Whether all writes before this start were lost, and none after it.
+    /// Whether all writes before this container start were lost, and all writes after it survived.
     pub fn divides(&self, loss: &Loss) -> bool {
         ends_at(loss, self.at_ms) && loss.others_before + loss.others_among == 0
     }
@@ -85,8 +85,8 @@ fn spans_a_fault(loss: &Loss, faults: &[FaultRecord]) -> bool {
     faults.iter().any(|fault| loss.from_ms < fault.at_ms && loss.to_ms > fault.at_ms + TOLERANCE_MS)
 }
 
-/// Describes which writes were lost, in relation to a restart or a fault. `None` if none were lost, or if neither
-/// occurred.
+/// Describes which writes were lost, in relation to a container restart or a fault. `None` if no writes were lost, or
+/// if there is no restart or fault to relate the loss to.
 pub(super) fn described(failed_check: &FailedCheck<'_>) -> Option<Finding> {
     let loss = lost_writes(failed_check)?;
     let starts = failed_check.workloads.iter().flat_map(|workload| starts(failed_check, workload));

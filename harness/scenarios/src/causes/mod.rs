@@ -4,8 +4,9 @@
 //!
 //! - `suspects`: the workloads and pods that a failed check is about
 //! - `fields`: finds a field by its value
-//! - `loss`: which writes were lost, in relation to the fault; `data`: why
-//! - `lint_findings`: what the lint rules have found, and Services and PDBs that have such a finding
+//! - `loss`: which writes were lost, in relation to the fault
+//! - `data`: why those writes were lost
+//! - `lint_findings`: lint findings that explain a failure, such as a PDB that blocks a drain
 //! - `containers`: probes, memory, files and missing objects
 //! - `calls`: network policies, names and permissions
 //! - `requests`: requests that failed while pods were replaced

@@ -12,7 +12,7 @@ use gauntlet_engine::startup::NotAccepted;
 use gauntlet_experiments::replacement::StaleSettings;
 use serde_json::Value;
 
-/// The fields for which the API has refused objects.
+/// Finds the fields that caused the API server to reject objects.
 pub(super) fn refused(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let Some(messages) = finding.values.get("messages").filter(|_| finding.is::<NotAccepted>()) else { return vec![] };
@@ -26,7 +26,8 @@ pub(super) fn refused(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     failed_check.manifests.all.iter().filter_map(cause_for).collect()
 }
 
-/// Finds the field through which a workload that was not restarted refers to a changed ConfigMap or Secret.
+/// For a workload that was not restarted after its ConfigMap or Secret changed, finds the field that refers to that
+/// ConfigMap or Secret.
 pub(super) fn stale(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());

@@ -27,7 +27,8 @@ findings! {
         );
 }
 
-/// Explains a period without any pod, caused by the update strategy or by the loss of one node.
+/// Explains why a Service had no pod for a time: either the update strategy lets a rollout stop all pods, or all pods
+/// ran on the node that a fault hit.
 pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let check = &failed_check.result.check;
     if ![ALWAYS_A_POD, UNAVAILABILITY, FEW_REQUESTS_FAIL].into_iter().any(|kind| check.is(kind)) {

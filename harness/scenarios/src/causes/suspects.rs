@@ -30,7 +30,8 @@ impl<'a> FailedCheck<'a> {
     pub fn new(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
         let mut failed_check = Self { failure, manifests, result, service: None, workloads: vec![] };
         if let Some(Subject::Client(name)) = &result.check.subject {
-            // The name of an endpoint for one pod or port begins with the Service's name.
+            // If the subject is not a known endpoint, take the Service's name from the start of the subject's name. The
+            // rest may name a pod or a port.
             let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
             let name =
                 endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
@@ -108,8 +109,9 @@ impl<'a> FailedCheck<'a> {
         targets.filter(|target| target.namespace == workload.namespace && target.workload == workload.name)
     }
 
-    /// The workloads whose logs may explain the failure. Records can pass through any workload, so a check of records
-    /// involves the workloads that serve them, followed by those that faults have hit.
+    /// The workloads whose logs may explain the failure. For a check of records (data written through the application's
+    /// API), any workload may have lost the data. The list then has the workloads that serve the API, followed by the
+    /// workloads that a fault hit.
     fn involved(&self) -> Vec<Workload<'a>> {
         if !self.is_of_records() {
             return self.workloads.clone();
@@ -140,7 +142,8 @@ impl<'a> FailedCheck<'a> {
                 let suspects = statuses(pod).filter(|status| is_suspect(status) || (is_stuck && !status.ready));
                 logs.extend(suspects.filter_map(|suspect| self.logs_of(pod, &suspect.name).first().copied()));
             }
-            // A pod that one fault has started may have been ended by the next.
+            // Also include the pods that faults targeted. Such a pod may have been created after one fault and deleted
+            // by the next, so that it is missing from `facts.before`.
             let targeted_pods = self.fault_targets(workload).flat_map(|target| target.pods.clone());
             let names = pods_of(workload, &facts.before).map(ResourceExt::name_any).chain(targeted_pods);
             let deleted_pod_prefixes =
@@ -160,8 +163,8 @@ impl<'a> FailedCheck<'a> {
 pub(super) fn pods_of<'p>(workload: &Workload<'_>, pods: &'p [Arc<Pod>]) -> impl Iterator<Item = &'p Pod> + use<'p> {
     let labels = workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
     let belongs_to_workload = |pod: &&Pod| {
-        // Other workloads may have these labels and more, so compare the name too. Only its start is used, since
-        // Kubernetes truncates long names in the names of pods.
+        // The pods of another workload may also have all of these labels, so check the pod's name too. Compare only the
+        // first 40 characters, since Kubernetes truncates a long workload name in pod names.
         let has_name_prefix = pod.name_any().starts_with(workload.name.get(..40).unwrap_or(workload.name));
         has_name_prefix
             && pod.namespace().as_deref() == Some(workload.namespace)

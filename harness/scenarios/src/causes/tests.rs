@@ -1,4 +1,4 @@
-//! Each rule names a cause if it was observed, and nothing otherwise.
+//! Tests that each rule reports a cause if the observations point to that cause, and reports nothing otherwise.
 
 use super::explain;
 use crate::registry;
@@ -31,7 +31,7 @@ records:
   - {name: notes, write: {post: 'http://db.shop.svc/', body: '{value}', id: body}, read: {get: 'http://db.shop.svc/{id}', value: body}}
 ";
 
-/// The fault begins 100 s after 1970, and the new container 3 s later.
+/// The fault begins 100 s after the Unix epoch. The new container starts 3 s later.
 const FAULT_MS: u64 = 100_000;
 
 /// A workload `db` with one container, and its Service.

@@ -1,5 +1,5 @@
 //! Reads from a running deployment what the network matrix must test even without a contract: the connections that the
-//! deployment needs, and its stores. Adds the ports and the sources with which these are probed.
+//! deployment needs, and its stores. Also lists the extra ports and source pods that these tests require.
 
 use super::needs::{self, Callee, IfDenied, Need};
 use super::plan::Additions;
@@ -26,11 +26,12 @@ findings! {
 pub struct Declared {
     pub needs: Vec<Need>,
     pub stores: Vec<Servers>,
-    /// The Service ports that a policy allows in place of their target ports. Empty if the deployment also has
-    /// plugin-specific policies, since those may allow the target ports.
+    /// The cases in which a NetworkPolicy allows a Service's port instead of its target port. Empty if the deployment
+    /// also has policies of a network plugin, since those policies may allow the target port.
     pub service_ports: Vec<ServicePort>,
     pub additions: Additions,
-    /// An empty network table, for a contract that has none. Its peers are the peers that policies name.
+    /// An empty network table, used if the contract has no table. It lists only peers: the pods outside the system that
+    /// the NetworkPolicies refer to.
     pub network: Network,
 }
 
@@ -101,7 +102,8 @@ fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let mut peers = gauntlet_proposal::network_peers(manifests);
     peers.retain(|peer| {
         match ctx.overlay_contract().workloads().any(|workload| workload.namespace.value == peer.namespace) {
-            // These namespaces get an unlabelled pod anyway.
+            // A peer without labels needs no pod here, since the matrix already creates an unlabelled pod in each
+            // namespace of the system.
             true => !peer.labels.is_empty(),
             false => is_own_cluster && peer.namespace != "kube-system",
         }

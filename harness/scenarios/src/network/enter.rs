@@ -1,5 +1,5 @@
-//! Adds an ephemeral probe container to every real pod. For pods that reject it, a stub pod probes instead, and
-//! they serve only as destinations.
+//! Adds an ephemeral probe container to every pod of the system. If a pod rejects the container, a stub pod with the
+//! same labels sends the probes in its place, and the real pod only receives probes.
 
 use super::parties::{LIVES_FOR, Names, PREFIX, StubPod};
 use super::plan::ProbeIdentity;
@@ -59,7 +59,7 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     (sources, refused)
 }
 
-/// The first refused pod of each workload: one stub pod represents all of a workload's pods.
+/// For each workload, the first pod that rejected the container. One stub pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
     let is_first =
         |index: usize, candidate: &Refused| !refused[..index].iter().any(|other| other.workload == candidate.workload);

@@ -42,7 +42,8 @@ impl Judgement<'_> {
         let mut cells_by_concern: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
         for (((cell, prediction), by_contract), shown) in cells.zip(by_contract.cells).zip(&mut shown.cells) {
-            // A warning only guesses at the author's intent, so it is dropped if a confirmed row states that intent.
+            // A warning only guesses what the policy's author intended. Drop the warning if a confirmed row of the
+            // contract's network table says what is expected of this connection.
             let has_confirmed_row = is_confirmed && by_contract.outcome.is_some();
             if by_contract.outcome.is_some() {
                 keep_worse(shown, by_contract);

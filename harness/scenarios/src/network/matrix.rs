@@ -43,11 +43,11 @@ pub struct NetworkMatrix;
 /// The probe timeout.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A longer timeout for retrying allowed probes that got no answer and names that did not resolve, since a slow machine
-/// also causes those.
+/// A longer timeout for retries. A probe is retried if an allowed connection got no answer or a name did not resolve,
+/// since a slow machine can cause both.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The contract's table, if it restricts something in this overlay.
+/// The contract's network table, if the table applies to this overlay and restricts some ingress or egress.
 fn network<'a>(deployment: OverlayContract<'a>) -> Option<&'a Network> {
     let network = deployment.contract.network.as_ref()?;
     let applies_to_overlay =
@@ -84,8 +84,8 @@ impl Scenario for NetworkMatrix {
 
 async fn run(ctx: &ScenarioContext, contract_table: Option<&Network>) -> Result<(), Error> {
     let declared = Declared::read(ctx).await?;
-    // If the table's promise is unconfirmed, its failures cannot decide the verdict. So it is safe to treat all rows as
-    // confirmed, which reports the outcome of each.
+    // If the user has not confirmed the network table's promise, no row can fail the scenario. It is then safe to treat
+    // all rows as confirmed, so that the report shows an outcome for every row.
     let assumed = contract_table.filter(|network| ctx.is_unconfirmed(network.promise.as_str())).map(Network::assumed);
     let network = assumed.as_ref().or(contract_table).unwrap_or(&declared.network);
     // Connections between a store's members can fail even though policies allow them.
@@ -194,7 +194,8 @@ impl Trial<'_> {
         Ok(())
     }
 
-    /// Probes every cell, and then again where a slow machine could explain the result.
+    /// Probes every cell. Then retries, with a longer timeout, the probes that may have failed only because the machine
+    /// is slow.
     async fn sweep(&self) -> Sweep {
         let started = Instant::now();
         let mut sweep = self.probe("sweep", &self.probe_plan.everything(), PROBE_TIMEOUT).await;

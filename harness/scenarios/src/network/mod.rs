@@ -2,14 +2,14 @@
 //! the results with the deployment's policies, with the connections that the deployment needs, and with the contract.
 //!
 //! - `plan`: every source, every destination, and what the contract expects of each cell
-//! - `parties`, `enter`, `members`: harness pods, ephemeral containers in the system's pods, and their deployment
-//! - `targets`, `sweeps`: addresses, and probing from all sources concurrently
-//! - `probes`: which probes and control probes each member runs
+//! - `parties`, `enter`, `members`: create Gauntlet's probe pods, and add probe containers to the system's pods
+//! - `targets`, `sweeps`: resolve destinations to addresses, and probe from all sources concurrently
+//! - `probes`: which probes and control probes each pod runs
 //! - `declared`, `needs`, `stores`, `service_ports`: the connections that the deployment needs
 //! - `ruling`, `restrictions`, `predictions`: what its policies say of each cell, and what they were meant to say
-//! - `judgement`, `warnings`: from probes to results
+//! - `judgement`, `warnings`: turn the results of probes into check results and warnings
 //! - `matrix`: the scenario
-//! - `prober`: one pod that takes part
+//! - `prober`: describes a pod that sends or receives probes
 
 mod declared;
 mod enter;

@@ -23,8 +23,8 @@ pub enum Callee {
 /// How to report a needed connection whose probes the policies deny.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IfDenied {
-    /// Report nothing: the connection graph shows no obstacle, so the real call differs from the probe, for example in
-    /// its protocol or its pod's labels.
+    /// Report nothing. According to the connection graph, nothing blocks the real call. So the denied probe must differ
+    /// from that call, for example in its protocol or its pod's labels.
     Nothing,
     /// Warn, since the program may work without the connection.
     Warning,
@@ -99,7 +99,8 @@ fn call_need(edge: &Edge, manifests: &Manifests<'_>) -> Need {
         (Some(setting), false) => format!("the address is in its {setting}"),
         (None, false) => "its ServiceAccount has roles".to_owned(),
     };
-    // A call to an unknown port may have been meant for an earlier pod with that address.
+    // An observed call counts as certain only if a setting names its address, or the callee declares the port.
+    // Otherwise the call may have been meant for an earlier pod that had the same IP address.
     let serves = |workload| manifests.ports(workload).iter().any(|(_, port)| Some(*port) == edge.port);
     let is_certain = edge.is_observed && (edge.setting.is_some() || callee(edge, manifests).is_some_and(serves));
     let if_denied = match (edge.obstacles.is_empty(), is_certain) {
@@ -127,8 +128,9 @@ fn dns_need(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, p
     Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
 }
 
-/// Looks for a call that `caller` never made and that needs DNS, and describes it. Two of these three signs must apply:
-/// the call's host name is in the settings, an egress rule allows the call, and the pods have tried lookups.
+/// Looks for evidence that `caller` needs DNS, and describes the evidence. The evidence is a call that `caller` was
+/// meant to make but never made. A call counts if two of these three signs apply: its host name is in the caller's
+/// settings, an egress rule allows the call, and the caller's pods have tried DNS lookups.
 fn why_dns_is_needed(
     caller: &Workload<'_>,
     edges: &[&Edge],
@@ -141,8 +143,8 @@ fn why_dns_is_needed(
         effects.iter().any(|effect| effect.end == ConnectionEnd::Source && effect.effect == Effect::Allowed)
     };
     let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
-    // Lookups are no evidence if the caller is a store, since stores look up names anyway. They are also no evidence if
-    // the caller has made a call, since it then found an address.
+    // DNS lookups prove nothing if the caller is a store, since stores look up names even if they do not need them.
+    // Lookups also prove nothing if the caller has made a call, since it evidently found the address.
     let has_looked_up = lookups.iter().any(|edge| edge.is_observed)
         && !calls.iter().any(|edge| edge.is_observed)
         && !caller.containers().any(is_store);

@@ -7,8 +7,8 @@ use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Ports on which no workload should listen. The first that the contract does not list is probed as the undocumented
-/// port.
+/// Candidates for the *undocumented* port, which is a port on which no workload should listen. The matrix probes the
+/// first candidate that no workload is known to use.
 const UNDOCUMENTED: [u16; 4] = [4444, 5555, 54_321, 54_322];
 
 /// The port on which harness pods accept connections.
@@ -37,7 +37,7 @@ pub enum ProbeIdentity {
 }
 
 impl ProbeIdentity {
-    /// The workload, if these are its pods.
+    /// The name of the workload, if this identity stands for a workload's pods.
     pub fn workload(&self) -> Option<&str> {
         if let Self::Pods(name) | Self::Jobs(name) = self { Some(name) } else { None }
     }
@@ -108,7 +108,7 @@ impl Destination {
     }
 }
 
-/// A host outside the cluster, as the plan needs to know it.
+/// The details of a host outside the cluster that are needed for planning.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExternalHost {
     pub name: String,
@@ -137,7 +137,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The matrix of a deployment, on a cluster that has these hosts outside of it.
+    /// Plans the matrix of a deployment. `external_hosts` are the hosts outside the cluster that can be probed.
     pub fn new(
         deployment: OverlayContract<'_>,
         network: &Network,

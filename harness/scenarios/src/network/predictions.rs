@@ -88,8 +88,8 @@ impl Predictions<'_> {
         is_callee && from.workload() == Some(need.from.as_str())
     }
 
-    /// Treats the cell as a needed connection if policies deny its port, but admit its source to the Service port that
-    /// leads there. The author then probably wrote the Service's port in place of the target port.
+    /// Detects a policy that probably names a Service's port instead of its target port. If the policies deny the
+    /// cell's port but would allow the Service port that maps to it, the cell is treated as a needed connection.
     fn target_port_need(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
         let (from, DestinationKind::Pods(ProbeIdentity::Pods(to))) = self.parties(cell) else { return None };
         let is_denied = cell.protocol == Protocol::Tcp && rulings.iter().all(|ruling| ruling.denial().is_some());
@@ -104,7 +104,7 @@ impl Predictions<'_> {
         Some(Need { from, to: Callee::Workload(to.clone()), port: Some(cell.port), why, if_denied: IfDenied::Failure })
     }
 
-    /// The need for DNS over TCP, for a workload that needs and is allowed DNS over UDP.
+    /// If a workload needs DNS and the policies allow it over UDP, returns a need for DNS over TCP as well.
     fn dns_over_tcp_need(&self, cell: &Planned) -> Option<Need> {
         let udp = Planned { protocol: Protocol::Udp, ..cell.clone() };
         let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.need_matches_cell(need, &udp))?;

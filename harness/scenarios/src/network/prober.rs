@@ -28,8 +28,8 @@ impl Member {
     }
 }
 
-/// Whether probes say nothing about a pod's policies: it has the network of its node, or the proxy of a service mesh
-/// accepts all of its connections.
+/// Whether probes say nothing about a pod's NetworkPolicies. That is the case if the pod uses `hostNetwork`, or if it
+/// has a service mesh proxy, which accepts all connections.
 pub fn is_opaque(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());

@@ -1,4 +1,5 @@
-//! Computes the probes and control probes that each member runs. Pure.
+//! Computes the probes that each pod of the network matrix runs, including the control probes, which show that a target
+//! answers at all. Does no I/O.
 
 use super::members::Members;
 use super::plan::{DestinationKind, Plan, Planned, ProbeIdentity};
@@ -90,8 +91,9 @@ impl MatrixProbePlan<'_> {
         requests
     }
 
-    /// The probes to retry with a longer timeout: allowed ones that timed out or were refused, since policies admit new
-    /// pods with a delay, and those whose name did not resolve.
+    /// The probes to retry with a longer timeout. An allowed probe is retried if it timed out or was refused, since
+    /// policies admit new pods with a delay. An allowed or denied probe is also retried if its host name did not
+    /// resolve.
     pub fn retry_candidates(&self, judged: &[Planned], sweep: &Sweep) -> ProbeRequests {
         let mut requests = ProbeRequests::new();
         for cell in judged {
@@ -123,7 +125,8 @@ impl MatrixProbePlan<'_> {
                 let behind: Vec<Target> = behind.map(|member| Target::new(&member.address, port, protocol)).collect();
                 for way in &resolved.ways {
                     let target = targets::target(way, port, protocol);
-                    // If no source may use a Service, the pods behind it serve as its control.
+                    // If no control probe reached a Service, for example because policies deny all sources, use the
+                    // control probes of the pods behind that Service.
                     let result_in = |sweep: &BTreeMap<Target, ProbeResult>| {
                         std::iter::once(&target).chain(&behind).find_map(|target| sweep.get(target).copied())
                     };
@@ -135,8 +138,8 @@ impl MatrixProbePlan<'_> {
         controls
     }
 
-    /// Why a cell has nothing to probe although all probers are in place: no source connects to itself,
-    /// and a Service need not have every port of its pods.
+    /// Why a cell has no probes even though all probe pods run: either the source is also the destination, or the
+    /// destination is a Service that does not expose this port.
     pub fn not_probed(&self, cell: &Planned) -> Option<NotProbed> {
         let resolved = &self.resolved[cell.destination];
         let offers = |way: &targets::Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&cell.port));
@@ -150,8 +153,8 @@ impl MatrixProbePlan<'_> {
     }
 }
 
-/// Whether a destination must listen on a port because the contract documents it. A stub listener answers only on
-/// ports declared in the manifests, so a refusal on other ports proves nothing.
+/// Whether a destination must listen on a port because the contract documents that port. If a stub has replaced the
+/// workload's image, the port must also be declared in the manifests, since a stub listens only on declared ports.
 pub fn must_listen(deployment: OverlayContract<'_>, objects: &[Value], what: &DestinationKind, port: u16) -> bool {
     let (DestinationKind::Pods(ProbeIdentity::Pods(workload)) | DestinationKind::Service { workload, .. }) = what
     else {

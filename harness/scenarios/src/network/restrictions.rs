@@ -35,11 +35,12 @@ impl Opening<'_> {
         if let Some(policy) = policies().find(lacks_type).map(name) {
             return Some(format!("NetworkPolicy {policy} has {rules} rules, but {kind} is not among its policyTypes"));
         }
-        // Exempting a workload from the egress rules of its namespace is usual.
+        // The remaining mistakes are reported only for ingress, since it is common to exempt a workload on purpose from
+        // the egress rules of its namespace.
         let allowing_policy =
             policies().find(|policy| is_ingress && self.effect(policy, objects) == Some(Effect::Allowed))?;
-        // A workload in the cluster may stand in for an external host. Gauntlet's own policies open such a workload on
-        // purpose.
+        // Ignore Gauntlet's own policies. They deliberately allow traffic to workloads that stand in for external
+        // hosts.
         let allowing_name = Some(name(allowing_policy)).filter(|name| !name.starts_with("gauntlet-"))?;
         if denies(&with_peers(allowing_policy, join_selectors)) {
             return Some(format!(

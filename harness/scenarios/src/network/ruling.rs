@@ -1,4 +1,5 @@
-//! The decision of NetworkPolicies on a probe, as far as all network plugins agree on it. Pure.
+//! Evaluates whether the NetworkPolicies allow or deny a probe. If network plugins could disagree, the result is
+//! unclear. Does no I/O.
 
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::contract::network::Protocol;

@@ -4,7 +4,8 @@
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, is_tcp, list, selector, target_port};
 
-/// A Service port that a policy for the Service's pods allows, although none of the policy's pods has that port.
+/// A Service port that a NetworkPolicy allows, although none of the pods that the policy selects listens on that port.
+/// For example, the policy allows port 80, but the Service forwards port 80 to port 8080.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ServicePort {
     pub workload: String,

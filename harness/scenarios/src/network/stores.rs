@@ -1,4 +1,5 @@
-//! Finds the ports of the servers of the deployment's stores, and which of these servers must reach each other.
+//! Finds the servers of the deployment's stores, the ports on which they listen, and which servers must reach each
+//! other.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::container::Container;
@@ -14,7 +15,7 @@ use std::collections::BTreeSet;
 pub struct Servers {
     pub store: String,
     pub workload: String,
-    /// The ports of clients and of peers, without those of sidecars.
+    /// The ports to which clients and other members of the store connect. The ports of sidecars are not included.
     pub ports: BTreeSet<u16>,
     pub peer_ports: BTreeSet<u16>,
     /// The workloads that must reach the peer ports.
@@ -32,7 +33,8 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
     for (store, _) in
         ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_) | Unusable::Split(_)))
     {
-        // The pods may be unrelated servers, which do not call each other's client port.
+        // The pods of such a store may be independent servers, so do not require them to reach each other on the client
+        // port.
         for mut servers in servers_of_store(store, false, manifests) {
             servers.peer_ports.remove(&store.port.value);
             all.push(servers);
@@ -71,7 +73,7 @@ fn servers_of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>
         let peers = match has_data {
             false => managers.clone(),
             true if roles_change || store.workload.value == workload.name => members.clone(),
-            // No member calls a replica that is never promoted.
+            // This replica never becomes the primary, so no other member needs to connect to it.
             true => BTreeSet::new(),
         };
         let ports = peer_ports.iter().copied().chain(has_data.then_some(store.port.value)).collect();

@@ -1,4 +1,5 @@
-//! Runs probes: all targets of one prober in one command, and all probers concurrently.
+//! Runs a *sweep*, which is one round of probes. Each source pod probes all of its targets in one command, and all
+//! source pods run concurrently.
 
 use super::prober::Member;
 use futures::future::join_all;

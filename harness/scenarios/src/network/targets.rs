@@ -129,7 +129,7 @@ async fn dns(ctx: &ScenarioContext) -> Result<Option<String>, Error> {
     Ok(list.with_context(|| "cannot look for the cluster's DNS")?.items.first().map(|service| host(service, None)))
 }
 
-/// The address of a Service, or its name where it has none.
+/// The host at which to probe a Service: its cluster IP, or else the address in `pod`, or else the Service's DNS name.
 fn host(service: &Service, pod: Option<&str>) -> String {
     let address = service.spec.as_ref().and_then(|spec| spec.cluster_ip.clone());
     let named = || format!("{}.{}.svc", service.name_any(), service.namespace().unwrap_or_default());
@@ -155,8 +155,9 @@ fn ports(service: &Service, subject: Option<&Subject>) -> BTreeMap<u16, u16> {
     ports.filter_map(pair).collect()
 }
 
-/// The ways that a source pod must probe. Excludes the pod itself, which no policy restricts, and any Service that may
-/// route back to it. For nodes, picks one other than its own, which a pod can always reach.
+/// The ways to the destination that a source pod must probe. Policies never block a pod from reaching itself or its own
+/// node. So this excludes the pod itself and any Service that may route back to the pod, and picks one other node if
+/// the destination is the nodes.
 pub fn ways_from<'a>(resolved: &'a Resolved, prober: usize, member: &Member, port: u16) -> Vec<&'a Way> {
     if resolved.behind.contains(&prober) {
         return vec![];

@@ -1,4 +1,5 @@
-//! Warnings about connections that follow the policies, but probably not their author's intent. Pure.
+//! Warns about connections that behave as the NetworkPolicies say, but probably not as the policies' author intended.
+//! Does no I/O.
 
 use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_core::contract::network::Expected;
