@@ -1,5 +1,5 @@
-//! Grants read access to the paths on the command line, since Gauntlet reads only the user's files that were granted.
-//! The directory of a contract is granted later, when the contract is loaded.
+//! Grants read access to the paths on the command line. Gauntlet reads a file of the user only if access to it has been
+//! granted. Access to the directory of a contract is granted later, when the contract is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
 use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};

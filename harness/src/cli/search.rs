@@ -1,4 +1,5 @@
-//! Arguments of `gauntlet search`: those of a run, without the ones that select and repeat scenarios.
+//! Arguments of `gauntlet search`. It takes the arguments of `gauntlet run`, except for the options that select and
+//! repeat scenarios.
 
 use super::RunArgs;
 use super::clusters::span;

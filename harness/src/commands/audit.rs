@@ -79,7 +79,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
             planned - audited_results.len()
         ));
     }
-    // A shard without runs passes: there may be more shards than runs.
+    // A shard gets no runs if there are more shards than runs. Such a shard passes.
     let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&audited_results) };
     let exit = if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit };
     let missing_results: Vec<Audited> =

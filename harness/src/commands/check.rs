@@ -19,7 +19,8 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let directory = Directory::existing(path);
     let outcomes = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
-    // Skip the search itself: it saves histories only for its findings, and each finding is a separate outcome.
+    // Skip the overall outcome of `gauntlet search`. A search saves histories only for the failures that it found, and
+    // each of these failures has its own outcome.
     let outcomes = outcomes.filter(|outcome| outcome.observations.searched.is_none());
     let mut has_saved_inputs = false;
     let mut rechecked = Vec::<Recheck>::new();

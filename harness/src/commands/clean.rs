@@ -1,5 +1,5 @@
-//! `gauntlet clean`: heals the open faults of dead runs, then removes their clusters, or their objects on an existing
-//! cluster.
+//! `gauntlet clean`: cleans up after runs that were killed. Heals the faults that are still active, and then removes
+//! the runs' clusters. On an existing cluster, removes only the objects that the runs created.
 
 use super::providers::{self, Details};
 use crate::cli::CleanArgs;

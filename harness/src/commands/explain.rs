@@ -1,4 +1,4 @@
-//! `gauntlet explain NAME`: prints the file of a built-in experiment.
+//! `gauntlet explain NAME`: prints the YAML definition of a built-in scenario.
 
 use crate::cli::ExplainArgs;
 use crate::console::{print_json, print_line};
@@ -9,7 +9,7 @@ use gauntlet_scenarios::registry;
 use serde_json::json;
 
 /// # Errors
-/// No scenario has the name, or that scenario is not a file.
+/// No scenario has this name, or the scenario is written in Rust and has no YAML definition.
 pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
     let name = arguments.scenario.as_str();
     if let Some(scenario) = built_in::all().iter().find(|scenario| scenario.info().name == name) {

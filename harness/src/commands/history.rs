@@ -1,4 +1,4 @@
-//! `gauntlet history DIR`: many runs side by side, from their events alone.
+//! `gauntlet history DIR`: compares the results of many runs, using only their recorded events.
 
 use super::{directories_with, write};
 use crate::cli::HistoryArgs;

@@ -61,7 +61,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             .hint("this is a bug in gauntlet: please report it with these manifests")
     })?;
     let mut files = vec![(into.join(CONTRACT), proposal.text)];
-    // An identical schema file from an earlier `init` must not count as a file that exists already.
+    // Skip the schema file if an earlier `init` wrote an identical one, since `write` fails if any of its files exists.
     if std::fs::read_to_string(into.join(SCHEMA_FILE)).ok().as_deref() != Some(SCHEMA) {
         files.push((into.join(SCHEMA_FILE), SCHEMA.to_owned()));
     }

@@ -1,5 +1,5 @@
-//! Executes one audit attempt as a `gauntlet run` child process, reads its events as they arrive, and terminates it as
-//! soon as they decide the result.
+//! Executes one audit attempt as a `gauntlet run` child process, and reads its events as they arrive. Terminates the
+//! process as soon as the events decide the result.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;

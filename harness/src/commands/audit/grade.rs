@@ -96,11 +96,13 @@ fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_e
     }
 }
 
-/// Whether a failed check of a terminated run can be trusted. It can if the check involves no fault. Otherwise at least
-/// one fault must be proven to have taken effect, and all controls must be clean.
+/// Whether a failed check can be trusted although its run was terminated early. A check that involves no fault can
+/// always be trusted. For any other check, at least one fault must be proven to have taken effect, and the baseline
+/// without the fault (the control) must be healthy for every fault.
 ///
-/// This asks for less than a verdict does, because the termination may prevent the proofs of healing and the proof of a
-/// later fault. [`is_decided`] has already seen the effect of every fault that came before the decision.
+/// A normal verdict requires more, but a terminated run may have had no time to prove that its faults were healed, or
+/// that a later fault took effect. [`is_decided`] has already verified the effect of every fault that was injected
+/// before the termination.
 fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
     let faults = &observations.faults;
     is_without_fault(result)

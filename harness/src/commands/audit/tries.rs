@@ -31,8 +31,8 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// The ids that the expected failure may have as its promise: the id of a built-in check, or of the contract's
-        /// equivalent promise. If the list is empty, any promise is accepted.
+        /// The promise ids under which the expected check may fail. A built-in check and the contract's equivalent
+        /// promise have different ids, so both are listed. If the list is empty, any promise is accepted.
         promises: Vec<String>,
     },
 }
@@ -60,7 +60,8 @@ impl Target {
 /// Plans the runs, quickest first: one per mutant, and `healthy_runs` runs without a mutant. The healthy runs cover the
 /// mutants' scenarios on their base overlays, and `scenarios` on the default overlay.
 ///
-/// A scenario without an `effort` gets no healthy run, since upgrading a deployment to itself changes nothing.
+/// `effort` returns `None` for an upgrade scenario. Such a scenario gets no healthy run, since upgrading a deployment
+/// to itself changes nothing.
 pub fn tries(
     contract: &Contract,
     mutants: &[Mutant],

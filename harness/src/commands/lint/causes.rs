@@ -32,8 +32,8 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
     causes
 }
 
-/// Moves each finding of a kustomize base to the report's `unchecked` list, unless one of the base's overlays has the
-/// same finding. A base need not work on its own.
+/// A kustomize base need not work on its own. So each finding in a base is moved to the report's `unchecked` list,
+/// unless one of the base's overlays has the same finding.
 pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
     for base in selected().filter(|base| selected().any(|application| base.overlays.contains(&application.name))) {

@@ -107,7 +107,8 @@ fn prefix_names_with_path(Entry { application, input, .. }: &mut Entry) {
     }
 }
 
-/// Selects the applications whose names equal or end with one of `names`, and the applications that these declare.
+/// Selects the applications whose names equal or end with one of `names`. Also selects their children, which are the
+/// applications that they declare through Flux or Argo CD objects.
 fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
     let application_names = || entries.iter().map(|entry| entry.application.name.as_str());
     let mut selected = BTreeSet::new();

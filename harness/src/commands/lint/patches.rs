@@ -14,12 +14,12 @@ use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
 use std::path::{Path, PathBuf};
 
-/// A kustomization, with the findings that it or one of its bases has introduced.
+/// A kustomization that is still to be examined, with the findings that come from it or from one of its bases.
 struct Layer {
     directory: PathBuf,
     /// Indexes into the list of all findings.
     unlocated: Vec<usize>,
-    /// Whether this kustomization, or one that builds on it, renames its objects.
+    /// Whether a kustomization that builds on this one renames the objects.
     renames: bool,
 }
 

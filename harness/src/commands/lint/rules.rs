@@ -114,7 +114,8 @@ async fn located_at_patches(
     found
 }
 
-/// Applies the lint rule for a chart's unrendered Secrets. Finds nothing unless the chart's values are known.
+/// Runs the lint rule that looks for Secrets which a chart refers to but does not render. Finds nothing unless the
+/// chart's values are known.
 fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintFinding<'a>> {
     let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
     let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));

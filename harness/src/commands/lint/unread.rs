@@ -1,5 +1,5 @@
-//! Reports applications that could not be read and settings that are not understood, and estimates which objects those
-//! applications may supply to their siblings.
+//! Reports applications that could not be read, and settings that Gauntlet does not understand. Also estimates which
+//! objects such an application may contain, since other applications on the same cluster may refer to them.
 
 use super::inputs::Entry;
 use super::lines::Lines;

@@ -44,7 +44,7 @@ pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> 
     Ok(())
 }
 
-/// The gap to report if no API server could validate the input.
+/// The report entry which says that the input was not validated, because no API server was available.
 pub fn gap(input: &str, error: Error) -> Gap {
     let error = error.hint("--rules-only needs no API server");
     Gap { kind: GapKind::Validation, application: input.to_owned(), file: input.to_owned(), line: 1, error }
