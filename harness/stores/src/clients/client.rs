@@ -130,7 +130,8 @@ impl<'a> Client<'a> {
     }
 }
 
-/// The name and settings shared by a fleet, which is the set of clients that a scenario runs together.
+/// The name and settings of one period of load. They are shared by a *fleet*, which is the set of clients that a
+/// scenario runs together.
 #[derive(Debug, Clone)]
 pub struct Session {
     /// The fleet's name, unique on its cluster.
@@ -145,7 +146,7 @@ pub struct Session {
     /// Service addresses, keyed by endpoint name or by the host in a record's URL. Clients connect by address, because
     /// cluster DNS is not part of the deployment under test.
     pub addresses: BTreeMap<String, String>,
-    /// The header with a valid token and its value, for each entry of the contract's `tokens`.
+    /// For each entry of the contract's `tokens`, the name and the value of the HTTP header that carries a valid token.
     pub tokens: BTreeMap<String, (String, String)>,
 }
 
@@ -190,7 +191,8 @@ impl Session {
         format!("gauntlet-{fleet}-")
     }
 
-    /// Names a client's history and its keys.
+    /// The name under which a client records its history of operations, and from which it derives the keys that it
+    /// writes.
     pub fn name(&self, client: &Client<'_>) -> String {
         Self::prefix(&self.fleet) + client.name()
     }

@@ -1,5 +1,5 @@
-//! A client's configuration: the variables of its pod, and the settings of a session.
-//! Secrets of the system are passed by reference only.
+//! Builds a client's configuration: the environment variables of its pod, and the settings of a session (one period of
+//! load). Variables refer to the system's Secrets with `secretKeyRef`, and do not contain their values.
 
 use super::client::{Client, Load, Session};
 use crate::driver::{self, client::Connection};
@@ -17,17 +17,19 @@ use std::time::Duration;
 /// Where certificates are mounted.
 pub const TLS: &str = "/gauntlet-tls";
 
-/// The timeout of requests for records. Real writes take longer than probes.
+/// The timeout of a request that writes or reads a record through the application's API. Such a request takes longer
+/// than a health probe.
 pub const RECORDS_WAIT: Duration = Duration::from_secs(10);
 
-/// How long the final reads of records are retried without an answer. The application has already had time to recover.
+/// How long the final reads, which verify the written records, are retried if they get no answer. By then, the
+/// application has already had time to recover.
 const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The target write rate of a user's own client. The real rate is lower if its processes cannot keep up.
 const OWN_WRITES_PER_SECOND: u32 = 10;
 
-/// When a user's client counts as hung. This is shorter than the wait for recovery, so that a hung client is not
-/// mistaken for a system that does not recover.
+/// How long one operation of a user's own client may take before the client counts as hung. This is shorter than the
+/// wait for recovery, so that a hung client is not mistaken for a system that does not recover.
 const OWN_CLIENT_HANGS_AFTER: Duration = Duration::from_secs(30);
 
 /// The name of the environment variable that holds the value of a placeholder from the contract's `secrets`.
@@ -130,7 +132,7 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
         Client::Services => {
             let service = |endpoint: &Endpoint| {
                 let address = session.addresses.get(&endpoint.name);
-                // Two workers share the requests.
+                // The pause of each worker is 2000 ms divided by the rate, since two workers share the requests.
                 let pause_ms = endpoint.requests_per_second.map(|rate| 2000 / u64::from(rate.max(1)));
                 json!({
                     "name": endpoint.name,

@@ -1,5 +1,5 @@
-//! Reads from the cluster what clients of an inferred store (one that no contract lists) need: the servers' current
-//! settings, and the pods to which NetworkPolicies must admit the clients.
+//! Supports clients of *inferred* stores, which Gauntlet found in the manifests and which no contract lists. Reads the
+//! servers' current settings from the cluster, and lists the pods that NetworkPolicies must let the clients reach.
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::OverlayContract;
@@ -40,8 +40,8 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
     Container::all(manifests, workload).find(|container| container.name() == name)
 }
 
-/// The objects of the store's namespace, with its pod template, the Secrets and the ConfigMaps as they are in
-/// the cluster now.
+/// The deployed objects of the store's namespace. The Secrets and ConfigMaps are read from the cluster, and the store's
+/// pod template is replaced with the spec of its newest pod.
 ///
 /// # Errors
 /// The objects cannot be read from the cluster.

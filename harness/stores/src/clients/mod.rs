@@ -4,7 +4,7 @@
 //! - [`client`]: the clients of a deployment
 //! - [`environment`]: a client's configuration
 //! - [`inferred`]: the credentials and the pods of a store that no contract names
-//! - [`record_hosts`]: the Services and secrets of clients of records
+//! - [`record_hosts`]: the Services and Secrets that a client needs to write through the application's API
 //! - [`own`]: the pod of a user's own client
 //! - [`pods`]: the Kubernetes objects of a client; [`admission`]: applies its policies
 //! - [`tool`]: the pod of a client, which also runs one-off commands

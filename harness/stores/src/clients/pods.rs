@@ -18,9 +18,9 @@ pub const CONTROL_PORT: u16 = 7070;
 /// The name of the Secret that holds the credentials of a store client or records client, as environment variables.
 const CREDENTIALS: &str = "credentials";
 
-/// Moves a client's objects into a dedicated namespace, adds the Namespace to `objects`, and returns its name. In the
-/// system's namespace, the pod would be subject to quotas and defaults. The name is a hash of the objects, so a running
-/// client is reused unless one of its Secrets has changed.
+/// Moves a client's objects into a dedicated namespace, adds the Namespace to `objects`, and returns its name. The
+/// system's namespace is not used, since its quotas and defaults would apply to the client's pod. The namespace's name
+/// contains a hash of the objects, so a running client is reused unless one of its Secrets has changed.
 pub fn add_namespace(run: &str, client: &Client<'_>, objects: &mut Vec<Value>) -> String {
     // The hash is keyed randomly, so that the name reveals nothing about the Secrets.
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
@@ -47,7 +47,8 @@ pub fn agent(client: &Client<'_>) -> &'static [&'static str] {
     if matches!(client, Client::Own(_)) { own::AGENT } else { &["/gauntlet", "agent"] }
 }
 
-/// The pod of one client, with the agent's `image`, on the reserved `node`.
+/// The pod of one client. `image` is the agent's image. If `node` is given, the pod runs on that node, which is
+/// reserved for Gauntlet's own pods.
 pub fn pod(deployment: OverlayContract<'_>, client: &Client<'_>, image: &str, node: Option<&str>) -> Value {
     let mut spec = match client {
         Client::Own(client) => own::spec(deployment, client, image),

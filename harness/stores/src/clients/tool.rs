@@ -29,7 +29,7 @@ pub struct ToolPod<'a> {
 }
 
 impl<'a> ToolPod<'a> {
-    /// The pod of a client, admitted to its target.
+    /// Returns the pod of a client, after creating the NetworkPolicies that let the client reach its target.
     ///
     /// # Errors
     /// The pod does not start.
@@ -67,7 +67,7 @@ impl<'a> ToolPod<'a> {
         pod.start(objects).await
     }
 
-    /// Starts an idle pod on `node`, for test connections that prove that a fault took effect.
+    /// Starts an idle pod on `node`. Gauntlet makes test connections from this pod to prove that a fault took effect.
     ///
     /// # Errors
     /// The pod does not start.
@@ -120,7 +120,8 @@ impl<'a> ToolPod<'a> {
         stdout_or_error(args, exec::exec(self.ctx.access(), self.place(), &command(args), within).await)
     }
 
-    /// Like `exec`, and passes `line` on stdin, where the audit log does not record it.
+    /// Like `exec`, but also passes `line` on stdin. Unlike arguments, stdin does not appear in the API server's audit
+    /// log.
     ///
     /// # Errors
     /// The command failed or timed out.

@@ -86,8 +86,8 @@ fn rank(rules: &dyn CredentialRules, relation: Relation, found: &Found) -> Optio
     }
 }
 
-/// Combines every password with every user. The server may know only a password's hash, and a caller may have the user
-/// name in its code.
+/// Combines every password with every user, since the two may be found in different places. For example, the server may
+/// have the user name but only a hash of the password, while a caller has the password but a hard-coded user name.
 fn recombined(found: &[Credentials]) -> Vec<Credentials> {
     let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MAX_CREDENTIAL_SETS, Option::clone);
     let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MAX_CREDENTIAL_SETS);

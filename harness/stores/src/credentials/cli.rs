@@ -4,8 +4,8 @@
 use super::given::Given;
 use gauntlet_core::credentials::{Credentials, Identity, VARIABLE};
 
-/// A script that passes a certificate and its key to the command through pipes. It is used if the container lacks these
-/// files, since the container may have no writable directory.
+/// A script that passes a certificate and its key to the command through pipes. It is used if the container does not
+/// already have them as files. Temporary files would not work, since the container may have no writable directory.
 const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
 printf %b "$certificate_text" | { printf %b "$key_text" | ask "$@"; } 3<&0"#;
 

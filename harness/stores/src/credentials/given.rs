@@ -10,10 +10,12 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is valid")
 });
 
-/// Longer values are not substituted for references, since repeated substitution could make a text grow without bound.
+/// The maximum length of a value that is substituted for a reference. Without a limit, repeated substitution could make
+/// a text grow without bound.
 const MAX_VALUE_BYTES: usize = 4096;
 
-/// Longer files are data, such as dashboards, and would take long to search.
+/// The maximum length of a file that is searched for credentials. Longer files usually hold data, such as dashboards,
+/// and would take long to search.
 const MAX_FILE_BYTES: usize = 200_000;
 
 /// How a container is related to a store's server.

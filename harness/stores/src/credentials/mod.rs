@@ -1,8 +1,9 @@
 //! Finds the credentials and certificates with which a deployment's own programs use a store.
 //!
 //! - `given`: the variables, arguments and files of a container; `sources`: reads them on a cluster
-//! - `settings`, `certificates`: the credentials and the certificates in them; `candidates`: their order
-//! - [`cli`]: the command that asks a server from its own container
+//! - `settings`, `certificates`: find credentials and certificates in those variables, arguments and files
+//! - `candidates`: the order in which the credentials are tried
+//! - [`cli`]: builds the command that queries a server from inside the server's container
 //! - [`section`]: the credentials that a contract supplies
 
 mod candidates;
@@ -22,7 +23,7 @@ use gauntlet_core::credentials::ClientCredentials;
 use gauntlet_engine::ResultContext;
 
 /// Returns the current credentials for a new client of the store. They are read again, since an upgrade may have
-/// changed them after the store was confirmed.
+/// changed them since Gauntlet first logged in to the store.
 ///
 /// # Errors
 /// The settings cannot be read.

@@ -18,13 +18,13 @@ static DATABASE_URL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:postgres|postgresql|mysql|mariadb)://[^[:space:]/@"']+/([[:word:]-]+)"#).expect("it is valid")
 });
 
-/// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE`, from the end of the name on.
+/// Matches the separator and the value that follow the name in `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE`.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
     let value = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{[^}\n]*\}|[^[:space:],;&{}\[\]"']+"#;
     Regex::new(&format!(r#"^["']?(?: *([=:]) *| +)({value})"#)).expect("it is valid")
 });
 
-/// A name that may have a [`Role`].
+/// Matches a setting's name whose ending suggests a [`Role`], such as `DB_USER` or `--password`.
 static NAME: LazyLock<Regex> = LazyLock::new(|| {
     let endings: Vec<&str> = ENDINGS.iter().flat_map(|(_, endings)| endings.iter().copied()).collect();
     Regex::new(&format!(r"(?i-u)[\w.-]*(?:{})\b", endings.join("|"))).expect("it is valid")

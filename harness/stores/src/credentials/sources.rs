@@ -25,7 +25,7 @@ use std::time::Duration;
 
 const READ_WITHIN: Duration = Duration::from_secs(10);
 
-/// The most containers in which files are read.
+/// The maximum number of containers from which files are read.
 const MAX_CONTAINERS_READ: usize = 12;
 
 /// A script that prints the name and content of each configuration file at or below its arguments, and the settings of
@@ -136,7 +136,8 @@ impl<'a> Sources<'a> {
         found
     }
 
-    /// One of the commands of [`CredentialRules::cli`], with credentials.
+    /// Builds the command line that runs `command`, one of the scripts of [`CredentialRules::cli`], with these
+    /// credentials.
     pub fn cli(&self, command: &str, credentials: &Credentials) -> Cli {
         let server =
             self.containers.iter().map(|(settings, _)| settings).find(|settings| settings.relation == Relation::Server);
