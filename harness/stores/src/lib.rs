@@ -1,9 +1,9 @@
 //! The stores of a deployment, and how they are reached.
 //!
-//! - [`driver`]: what scenarios know of a kind of store; [`stores`]: the kinds
+//! - [`driver`]: the interface through which scenarios use any store; [`stores`]: its implementations
 //! - [`inventory`]: what the application has in a store
 //! - [`credentials`]: the credentials and certificates with which a deployment uses its stores
-//! - [`clients`]: what a client is, and its pod
+//! - [`clients`]: the test clients and their pods
 //! - [`volumes`]: the promises about volumes, and PVCs to test them with
 
 pub mod clients;

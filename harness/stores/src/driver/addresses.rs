@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;
 use std::net::{IpAddr, SocketAddr};
 
-/// Whether a URL or `host[:port]`, as a server in the pod's namespace uses it, may mean this pod.
+/// Whether `address` (a URL or `host[:port]`) can lead to this pod when it is resolved from the pod's own namespace.
 pub fn leads_to(address: &str, pod: &Pod, services: &[Service]) -> bool {
     let host = host(address);
     let namespace = pod.namespace().unwrap_or_default();
@@ -56,7 +56,7 @@ pub fn is_headless(service: &Service) -> bool {
     cluster_ip(service) == Some("None")
 }
 
-/// Whether the Service leads to the pod, by the labels that it has now.
+/// Whether the Service's selector matches the pod's current labels.
 pub fn selects(service: &Service, pod: &Pod) -> bool {
     let spec = service.spec.as_ref().filter(|spec| spec.type_.as_deref() != Some("ExternalName"));
     let selector = spec.and_then(|spec| spec.selector.as_ref()).filter(|selector| !selector.is_empty());
@@ -64,7 +64,7 @@ pub fn selects(service: &Service, pod: &Pod) -> bool {
         && selector.is_some_and(|selector| carries(pod.labels(), selector))
 }
 
-/// `ip:port`
+/// The pod's address as `ip:port`; `None` if the pod has no IP yet.
 pub fn by_ip(pod: &Pod, port: u16) -> Option<String> {
     Some(SocketAddr::new(ip(pod)?, port).to_string())
 }

@@ -1,10 +1,11 @@
-//! How the agent's client of a store is configured.
+//! The configuration of a store's test client. The client runs in the agent, which is the program in Gauntlet's own
+//! pods.
 
 use gauntlet_core::Seed;
 use gauntlet_core::contract::store::Store;
 use serde_json::Value;
 
-/// The durable consumer of a fleet's stream.
+/// The name of the durable JetStream consumer that reads the clients' test stream.
 pub const CONSUMER: &str = "gauntlet";
 
 /// Describes how one client connects to a store.
@@ -16,7 +17,7 @@ pub struct Connection<'a> {
     pub is_proxied: bool,
     /// The name of the client's session, unique on the cluster.
     pub session: String,
-    /// The name of the client's fleet.
+    /// The name of the client's fleet, which is the set of clients that a scenario runs together.
     pub fleet: &'a str,
     /// The fleet's name as an identifier in upper case, for its stream or table.
     pub identifier: String,
@@ -46,7 +47,7 @@ impl Connection<'_> {
 pub struct ClientSpec {
     /// Environment variables with their values, the same for every session.
     pub variables: Vec<(&'static str, String)>,
-    /// The variable that gets the store's password.
+    /// The name of the environment variable that is set to the store's password.
     pub password: Option<&'static str>,
     /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of
     /// the store's `clientTls`.

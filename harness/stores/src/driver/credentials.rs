@@ -4,7 +4,8 @@ use gauntlet_core::credentials::{Candidates, Credentials};
 use gauntlet_core::manifests::container::Container;
 
 pub trait CredentialRules: Sync {
-    /// The prefixes that identify this kind of store in a URL scheme, or in a word of a setting's name.
+    /// Prefixes, such as `redis`, that show that a URL or a setting belongs to this kind of store. They are matched
+    /// against the URL's scheme and against the words of the setting's name.
     fn names(&self) -> &'static [&'static str];
 
     /// The password with which the server's image initializes the server.
@@ -28,8 +29,9 @@ pub trait CredentialRules: Sync {
     }
 }
 
-/// Shell commands that pass their arguments on to a store's own client. They find the credentials in `$user`,
-/// `$password` and `$database`, and the paths of its files in `$certificate` and `$key`.
+/// Shell commands that pass their arguments on to a store's command-line client, such as `psql`. The commands read the
+/// credentials from `$user`, `$password` and `$database`, and the paths of the TLS files from `$certificate` and
+/// `$key`.
 pub struct CliScripts {
     /// The commands, in order of preference.
     pub commands: Vec<String>,

@@ -1,4 +1,4 @@
-//! The pods of a store, and commands in them.
+//! Finds the pods of a store (its members), and runs commands in them.
 
 use super::addresses;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -77,7 +77,7 @@ impl<'a> Members<'a> {
         pvcs.any(|pvc| volume["persistentVolumeClaim"]["claimName"] == pvc.claim_name)
     }
 
-    /// The name of the only member that an address leads to.
+    /// The name of the member pod that an address leads to; `None` if it leads to no member or to several.
     pub fn pod_at(&self, address: &str) -> Option<String> {
         let objects = self.store.inferred.as_ref().map_or(self.ctx.deployed_objects(), |inferred| &inferred.services);
         let services = objects.iter().filter(|object| object["kind"] == "Service");

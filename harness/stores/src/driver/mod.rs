@@ -10,7 +10,7 @@
 //! - [`replicated`]: the status of the members, for stores with replicas; [`watch`]: waits for a condition on that
 //!   status
 //! - [`placement`]: whether a store with shards can fail over without a node
-//! - [`restore`]: restoring its dumps into an empty server
+//! - [`restore`]: restoring a store's dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
 
 pub mod addresses;
@@ -67,7 +67,8 @@ pub trait Driver: Any + Send + Sync {
         status.lines().map(str::trim).find(|line| line.starts_with('/') && !line.contains(' '))
     }
 
-    /// Describes the problem if the diagnostic answers show that a server acknowledges data without writing it to disk.
+    /// Returns a description of the problem if `status`, a server's answers to the diagnostic queries, shows that the
+    /// server acknowledges writes without saving them to disk.
     fn unsaved(&self, _status: &str) -> Option<&'static str> {
         None
     }
@@ -111,7 +112,7 @@ pub trait Driver: Any + Send + Sync {
         None
     }
 
-    /// Whether the store's client asks replicas to confirm some of the writes.
+    /// Whether the store's client waits for replicas to confirm some of its writes, as with Redis's `WAIT`.
     fn confirms_by_replica(&self) -> bool {
         false
     }
@@ -124,12 +125,13 @@ pub trait Driver: Any + Send + Sync {
         self.needs(server).map(|needs| needs.peer_ports).unwrap_or_default()
     }
 
-    /// Whether the members vote, so that an objective under `consensus` applies to the store.
+    /// Whether the members use a consensus protocol such as Raft. Only such a store may have an objective under the
+    /// contract's `consensus`.
     fn votes(&self) -> bool {
         false
     }
 
-    /// Why a workload with this many replicas cannot be such a store.
+    /// Explains why this number of `members` is invalid for this kind of store; `None` if it is valid.
     fn size_problem(&self, _members: u32) -> Option<String> {
         None
     }
@@ -184,7 +186,7 @@ pub fn durability(store: &Store) -> &str {
     store.durability().map_or(built_in_check::KEEPS_DATA.id, |promise| promise.as_str())
 }
 
-/// The promises that the store's own entry names.
+/// The ids of the promises that the store's entry in the contract refers to.
 pub fn promises(store: &Store) -> impl Iterator<Item = &str> {
     store.promise.iter().chain(&store.durability_promise).map(|promise| promise.as_str())
 }

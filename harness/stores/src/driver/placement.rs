@@ -26,8 +26,8 @@ pub struct Placement<'a> {
     layout: Layout,
 }
 
-/// The placement of each sharded store. A store whose replicas are not in sync is left out, and a result is recorded
-/// for it.
+/// The placement of each sharded store. If a store's replicas are not in sync, records that as a check result and
+/// leaves the store out.
 ///
 /// # Errors
 /// A sharded store has no workload.
@@ -50,8 +50,8 @@ pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
     Ok(placements)
 }
 
-/// Names a node without which a sharded store cannot fail over. Earlier failovers may have moved the store's primaries
-/// onto that node.
+/// Returns a message if there is a node whose loss would leave a sharded store unable to fail over. Earlier failovers
+/// may have moved the store's primaries onto that node.
 pub async fn why_node_is_needed(ctx: &InspectionContext) -> Option<String> {
     let stores = match all(ctx).await {
         Ok(stores) => stores,

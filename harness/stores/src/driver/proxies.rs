@@ -8,10 +8,10 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifests, is_tcp, list, target_port};
 use serde_json::Value;
 
-/// Programs that forward any protocol. Their configuration has to name the store.
+/// General-purpose proxies. A workload that runs one is considered only if its configuration names the store.
 const GENERAL_PROXIES: &[&str] = &["haproxy", "envoy"];
 
-/// A port of a Service at which a workload may be a proxy of a store.
+/// A Service port whose workload may be a proxy in front of a store, judging by the manifests.
 pub struct Suggestion {
     pub proxy: Proxy,
     pub port: u64,
@@ -64,7 +64,8 @@ mod tests {
     use gauntlet_core::manifests::Manifest;
     use serde_json::json;
 
-    /// The suggested endpoints of a workload with this image, argument and port, beside a PostgreSQL named `db`.
+    /// The proxy endpoints that are suggested for a workload with this image, argument and port. The store is a
+    /// PostgreSQL with the Service `db`.
     fn endpoints(image: &str, argument: &str, port: u16) -> Vec<String> {
         let labels = json!({"app": "front"});
         let container = json!({"name": "front", "image": image, "args": [argument]});

@@ -90,7 +90,7 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
     found.or_else(|| members(server, port)?.into_iter().next())
 }
 
-/// `host:port` of each pod, if they have names in DNS.
+/// `host:port` of each pod of a StatefulSet; `None` unless a headless Service gives the pods DNS names.
 pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     let workload = server.workload;
     let spec = &server.workload.manifest.object["spec"];
@@ -107,8 +107,8 @@ pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     )
 }
 
-/// The value of the first of these variables that is set. If the manifests do not contain the value, that is noted in
-/// the candidate's `doubt`.
+/// The value of the first of these environment variables that is set. If the variable is set but the manifests do not
+/// contain its value, records that in the candidate's `doubt`.
 pub fn setting(server: &Container<'_>, names: &[&str], candidate: &mut Candidate) -> Option<String> {
     let text = server.variable(names)?.text;
     if text.is_none() {

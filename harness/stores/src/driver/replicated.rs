@@ -16,8 +16,8 @@ findings! {
     pub NoCli { store: String } = "no-cli" => format!("the contract does not say how to query {store} (`cli`)");
 }
 
-/// The longest that a leader may go on without a majority. A NATS leader checks every 10 s whether it heard from a
-/// majority in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and
+/// How long a leader may keep its role after it has lost its quorum. A NATS leader checks every 10 s whether it heard
+/// from a majority in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and
 /// `lostQuorumInterval`). Until then it still acts as the leader, and its health check shows no problem.
 pub const LOST_QUORUM: Duration = Duration::from_secs(20);
 
@@ -46,7 +46,7 @@ pub trait Replicated: Sync {
         None
     }
 
-    /// Whether the members are asked with the `cli` of the store's entry.
+    /// Whether status queries need the `cli` command from the store's entry in the contract.
     fn needs_cli(&self) -> bool {
         false
     }
@@ -87,13 +87,13 @@ pub struct Question<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Detail {
     Members,
-    /// Also the settings, the quorums and the Sentinels, which take further commands.
+    /// The members, plus the settings, the quorums and the Sentinels. Reading these takes additional commands.
     Full,
-    /// The members, and the value that each has for the settings that the contract promises.
+    /// The members, plus each member's live value of every setting that the contract specifies.
     Values,
 }
 
-/// What drivers need of the running clients.
+/// Gives a driver access to the test clients that are currently running.
 pub trait RunningClients: Sync {
     /// The answer of the store's client to the command `peers`.
     fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>>;
@@ -142,7 +142,7 @@ impl Budget {
     }
 }
 
-/// Why a store gets no experiment.
+/// Why a fault experiment is not run on a store.
 pub enum Obstacle {
     /// The experiment does not apply, for example because the store has no third member.
     Impossible(Finding),
@@ -160,7 +160,7 @@ pub fn observable<'a>(deployment: OverlayContract<'_>, store: &'a Store) -> Opti
     of(deployment, store).filter(|replicated| !replicated.needs_cli() || !store.cli.is_empty())
 }
 
-/// Who chooses the primary of a store whose members can be asked.
+/// Who chooses the store's primary; `None` if the store has no replicas or its members cannot be queried.
 pub fn election(deployment: OverlayContract<'_>, store: &Store) -> Option<Election> {
     observable(deployment, store).map(|replicated| replicated.election(deployment, store))
 }

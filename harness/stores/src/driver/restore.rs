@@ -20,7 +20,7 @@ pub struct Contents {
     pub inventory: Inventory,
 }
 
-/// What is restored into one server.
+/// A backup that is restored into one server. It may consist of several files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dump {
     /// The path at which the backup Job left the dump.
@@ -30,7 +30,8 @@ pub struct Dump {
 }
 
 impl Dump {
-    /// Makes a dump of each file whose content `fits`. Within its dump, the file is renamed to `name`.
+    /// Makes a separate dump of each file whose content satisfies `fits`. Within its dump, the file is renamed to
+    /// `name`.
     pub fn of_each(files: &Files, name: &str, fits: impl Fn(&[u8]) -> bool) -> Vec<Self> {
         let found = files.iter().filter(|(_, bytes)| fits(bytes));
         found
@@ -112,8 +113,8 @@ pub trait Restores: Sync {
         &[]
     }
 
-    /// Whether a backup depends on objects that only the application creates, such as streams, and the agent's `supply`
-    /// can create them instead.
+    /// Whether backups need objects that only the application creates, such as streams. If so, the agent's `supply`
+    /// command can create those objects in place of the application.
     fn supplies_parts(&self) -> bool {
         false
     }

@@ -18,7 +18,7 @@ pub struct Setting<'a> {
     pub name: &'static str,
     pub expected: String,
     pub promise: Option<&'a Ref>,
-    /// The server's value where its configuration has none.
+    /// The value that the server uses if its configuration does not contain the setting.
     pub default: String,
     /// Another value that also satisfies the promise.
     pub stricter: Option<&'static str>,

@@ -38,7 +38,7 @@ impl Stated {
         self.has(&format!(r"(?:[^\w-]|:-){}-0\.", regex::escape(server.workload.name)))
     }
 
-    /// The first group of the last match of a regular expression.
+    /// The first capture group of the last match of a regular expression.
     pub fn last(&self, pattern: &str) -> Option<&str> {
         Some(Regex::new(pattern).ok()?.captures_iter(&self.0).last()?.get(1)?.as_str())
     }
@@ -48,7 +48,8 @@ impl Stated {
         self.last(&format!(r#"(?:^|[\s{{,"'])-{{0,2}}(?:{names})["']?[ \t=:]+["']?([^\s,;}}"']+)"#))
     }
 
-    /// The directory that a setting names, or else the usual one. `None` if it is known only at run time.
+    /// The directory that one of the settings `names` specifies, or else `usual`. `None` if the path contains a
+    /// variable or a command substitution, so that it is known only at run time.
     pub fn directory(&self, names: &str, usual: &str) -> Option<String> {
         Some(self.value(names).unwrap_or(usual).to_owned()).filter(|path| !path.contains(['$', '`']))
     }

@@ -30,7 +30,7 @@ pub trait Survey: Sync {
     /// The server does not answer yet.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String>;
 
-    /// Whether a replica answers without credentials, and has the users of its primary.
+    /// Whether a replica's role can be queried without credentials, and the replica has the same users as its primary.
     fn replicas_share_credentials(&self) -> bool {
         false
     }
@@ -104,7 +104,7 @@ pub struct Shape {
 }
 
 impl<'a> Group<'a> {
-    /// The server after whose workload the store is named.
+    /// The first server in sort order, normally a primary. The store is named after this server's workload.
     pub fn first(&self) -> &'a Server {
         self.servers[0]
     }
@@ -113,7 +113,7 @@ impl<'a> Group<'a> {
         self.servers.iter().copied().filter(|server| server.answer.role == role).collect()
     }
 
-    /// Whether a primary has no PVC.
+    /// Whether the store counts as a cache, because one of its primaries has no PVC.
     pub fn is_cache(&self) -> bool {
         self.with_role(Role::Primary).iter().any(|server| server.store.is_cache())
     }

@@ -6,7 +6,7 @@ use gauntlet_core::Finding;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::dataset::Snapshot;
 
-/// A pod from which a store is reached as its clients reach it.
+/// A pod that runs Gauntlet's agent, and connects to a store in the same way as the store's clients.
 #[async_trait]
 pub trait Agent: Sync {
     fn members(&self) -> Members<'_>;
@@ -32,13 +32,13 @@ pub trait TestData: Sync {
         vec![]
     }
 
-    /// Describes what is missing from the dataset right after it was written, if that would make a later comparison too
-    /// weak.
+    /// Inspects the dataset right after it was written. Describes what is missing if the dataset is too incomplete for
+    /// a meaningful comparison later.
     fn gap(&self, _filled: &Snapshot) -> Option<String> {
         None
     }
 
-    /// Deletes everything through the store itself.
+    /// Deletes the data with the store's own commands.
     async fn wipe(&self, agent: &dyn Agent) -> Result<(), String> {
         agent.run("wipe").await.map(drop)
     }

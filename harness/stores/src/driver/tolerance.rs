@@ -7,9 +7,11 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 use std::time::Duration;
 
-/// Longer than Sentinel, a Redis Cluster, Patroni and Raft take by default to replace a primary.
+/// The default time limit for a failover. It is longer than Sentinel, a Redis Cluster, Patroni and Raft need to replace
+/// a primary with their default settings.
 pub const FAILS_OVER_WITHIN: Duration = Duration::from_secs(60);
-/// The default of Sentinel's `down-after-milliseconds`, and of Patroni's `ttl`.
+/// The default time until a failed primary is detected. This is the default of Sentinel's `down-after-milliseconds`,
+/// and of Patroni's `ttl`.
 pub const DETECTS_AFTER: Duration = Duration::from_secs(30);
 
 /// The tolerance of a store in which no member has a copy of another's data.

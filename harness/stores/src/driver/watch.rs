@@ -1,5 +1,5 @@
-//! Samples the status of a store until a condition is decided. The samples are saved with the result, so that
-//! `gauntlet check` can judge them again.
+//! Polls the status of a store until a condition is met or has failed. The samples are saved with the result, so that
+//! `gauntlet check` can evaluate them again.
 
 use super::members::Members;
 use super::replicated::{self, Detail, Election, Question, RunningClients};
@@ -28,7 +28,7 @@ pub fn expect(check: Check, condition: Condition, within: Duration) -> StatusChe
 }
 
 impl<'a> Question<'a> {
-    /// Asks all members for their roles, without a client.
+    /// Creates a request for the roles of all members. The request does not use a test client.
     pub fn new(members: Members<'a>) -> Self {
         Self { members, detail: Detail::Members, lost: &[], clients: None }
     }
@@ -48,7 +48,7 @@ impl<'a> Question<'a> {
         Self { lost, ..self }
     }
 
-    /// A check that is about the store.
+    /// Creates a check whose subject is the store.
     pub fn check(self, kind: CheckKind, promise: &str) -> Check {
         self.members.ctx.check(kind, promise).about(Subject::store(&self.members.store.name.value))
     }
@@ -66,7 +66,7 @@ impl<'a> Question<'a> {
         Sample { asked_us, answered_us: now_us(), status }
     }
 
-    /// Samples the status until the condition is decided or `timeout` has elapsed. Records no result.
+    /// Polls the status until the condition is met or has failed, or until `timeout` has elapsed. Records no result.
     pub async fn wait(self, expected: StatusCheck, timeout: Duration) -> StatusCheck {
         let what = format!("evidence that {}", expected.check.title());
         let expected = Mutex::new(expected);

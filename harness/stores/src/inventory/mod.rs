@@ -1,6 +1,6 @@
 //! Asks a store for its [`Inventory`]. The agent has an `inventory` command for every kind of store.
 //!
-//! - [`section`]: the contract's `data`, which says what need not be kept or backed up
+//! - [`section`]: the contract's `data`, which lists data that may be lost or needs no backup
 
 pub mod section;
 
@@ -12,7 +12,7 @@ use gauntlet_core::inventory::Inventory;
 use gauntlet_engine::InspectionContext;
 use std::time::Duration;
 
-/// The time for a store to accept a connection, and to count a few million rows or keys.
+/// How long a store may take to accept a connection and count a few million rows or keys.
 pub const READ_WITHIN: Duration = Duration::from_secs(90);
 
 /// The agent's command for [`read_with_samples`].
@@ -26,7 +26,7 @@ pub async fn read(ctx: &InspectionContext, store: &Store, within: Duration) -> R
     ask(ctx, store, &["inventory"], within).await
 }
 
-/// As [`read`], with a sample of the rows of each table. That reads every row.
+/// As [`read`], but also samples the rows of each table. Sampling has to read every row.
 ///
 /// # Errors
 /// As [`read`].

@@ -52,7 +52,7 @@ impl Entry for DataDeclaration {
     }
 }
 
-/// The name patterns of a store's data that the contract declares as one of `declared`.
+/// The name patterns of those `data` entries that belong to this store and whose `is` is one of `declared`.
 pub fn patterns(deployment: OverlayContract<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
     let entries = deployment.entries::<DataDeclaration>();
     let matching = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));

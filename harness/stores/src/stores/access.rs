@@ -109,7 +109,7 @@ async fn with_cli(
         store
     };
     let mut fallback = None;
-    // `observer` holds the credentials for status queries, which may differ from those for writes.
+    // `observer` holds the credentials for status queries, which may differ from the credentials for writes.
     let scripts = driver::for_store(candidate).credentials().cli(&granted.observer, candidate.port.value);
     let pod = inferred::pods(ctx, candidate).first().map(|pod| pod.name_any());
     if let Some((scripts, pod)) = scripts.zip(pod) {

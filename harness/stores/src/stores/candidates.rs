@@ -38,7 +38,8 @@ pub(super) const STARTS_WITHIN: Duration = Duration::from_secs(30);
 /// reported.
 pub(super) const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
-/// Prints the names of a container's processes, with nothing but a shell.
+/// A script that prints the names of a container's processes. It uses only shell built-ins, since the image may lack
+/// `ps`.
 const LIST_PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
 
 /// Whether the candidate is a failover manager, such as a Sentinel, which chooses the primary and stores no data.
@@ -157,7 +158,7 @@ async fn is_replaced_by_stub(ctx: &ResultContext, store: &Store) -> Result<bool,
 /// Recognises the store again with the cluster's live Secrets, which may hold its user name and database name.
 async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
-    // During an upgrade, the planned store is that of the next release.
+    // In an upgrade test, `planned` describes the next release, so the running store must have the same endpoints.
     let is_unchanged =
         |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
     let is_same = |store: &Store| {

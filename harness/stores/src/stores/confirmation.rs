@@ -96,7 +96,7 @@ fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     })
 }
 
-/// Whether the servers follow a store that the contract lists as a single server.
+/// Whether all servers of `group` are replicas of `listed`, a store that the contract lists as a single server.
 fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
     let listed_pods = Members::new(ctx, listed).map(|members| members.pods());
     let is_replica = |server: &Server| server.answer.role == Role::Replica && is_same_protocol(&server.store, listed);
@@ -105,8 +105,8 @@ fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, servi
         && listed_pods.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
 
-/// Treats a read-only store as a replica if another store of its protocol is usable. A replica does not always report
-/// its primary.
+/// Treats a read-only store as a replica if another store with the same protocol is usable. This guess is needed
+/// because a replica does not always report its primary.
 fn reclassify_as_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
     let has_primary = usable.iter().any(|other| is_same_protocol(other, store));
     match why {
@@ -273,7 +273,8 @@ async fn describe_again(
     joining::describe(&ask_again(ctx, group).await?, services)
 }
 
-/// Gives the servers time to discover each other. Returns their latest answers, and any split that remains.
+/// Gives the servers time to discover each other. Returns their latest answers, and the sets of servers that should be
+/// connected but still are not.
 async fn await_connections(
     ctx: &InspectionContext,
     servers: Vec<Server>,

@@ -28,7 +28,7 @@ struct Described {
     facts: Value,
 }
 
-/// Why no server has described itself.
+/// Why the agent's `describe` command got no answer from a server.
 pub(super) struct NoAnswer {
     /// Whether the connection was refused or closed, without an error in the store's protocol.
     pub is_closed: bool,

@@ -42,8 +42,8 @@ pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<
 }
 
 /// Attaches stray replicas to a store. A replica is stray if its primary's address is in its own namespace but leads to
-/// none of the `pods`. If only one store can be meant, the replica joins that store, whose scenarios then report that
-/// it never attached.
+/// none of the `pods`, for example because of a typo. If the namespace has exactly one store with the same protocol,
+/// the replica is added to that store. The store's scenarios then report that the replica never connected.
 pub(super) fn with_strays(mut groups: Vec<Vec<Server>>, pods: &[Arc<Pod>], services: &[Service]) -> Vec<Vec<Server>> {
     let is_stray = |server: &Server| {
         let Answer { role, peers, .. } = &server.answer;
@@ -160,7 +160,7 @@ mod tests {
     const MYSQL: &str = "mysql: {database: d, user: u}";
     const NATS: &str = "nats-jetstream: {servers: 1, streamReplicas: 1, streams: []}";
 
-    /// The only pod of a workload, with a name from the Service `all`.
+    /// Builds a server that is the only pod of its workload. The headless Service `all` gives the pod a DNS name.
     fn server(kind: &str, name: &str, role: Role, peer: &str, facts: Value) -> Server {
         let entry = format!("{{name: {name}, kind: etcd, workload: {name}, port: 1, endpoints: []}}");
         let kind = yaml::parse::<Kind>("kind", kind).unwrap().into();

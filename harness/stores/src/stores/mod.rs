@@ -1,8 +1,8 @@
-//! The kinds of stores, a directory for each with its [driver](crate::driver).
+//! The supported kinds of stores. Each kind has a directory that contains its [driver](crate::driver).
 //!
 //! `candidates` lists the possible servers on a cluster, `joining` groups them, and `confirmation` tests each group.
-//! `proxies` finds the workloads in front of them. `splits` finds servers that should be one store and are not.
-//! [`warnings`] is about servers that look replicated and are not.
+//! `proxies` finds the proxies in front of the servers. `splits` finds servers that should form one store but are not
+//! connected. [`warnings`] reports servers that appear to have replicas but do not replicate.
 
 mod access;
 mod candidates;
@@ -69,7 +69,7 @@ impl From<Kind> for StoreKind {
     }
 }
 
-/// The stores that a container may be the server of.
+/// Returns a candidate for each kind of store whose server this container may be running.
 fn recognise(server: &Container<'_>) -> Vec<Candidate> {
     let kinds = [redis::recognise, nats::recognise, etcd::recognise, postgres::recognise, mysql::recognise];
     let mut candidates: Vec<Candidate> = kinds.into_iter().filter_map(|recognise| recognise(server)).collect();
@@ -81,7 +81,8 @@ fn recognise(server: &Container<'_>) -> Vec<Candidate> {
     candidates
 }
 
-/// The host that a server is set up to follow, unless that is a Service of its own workload.
+/// The host from which a server is configured to replicate; `None` if that host is a Service of the server's own
+/// workload.
 fn primary_elsewhere(server: &Container<'_>) -> Option<String> {
     let (host, _) = needs(server)?.follows?;
     let mut services = server.manifests.services(server.workload);

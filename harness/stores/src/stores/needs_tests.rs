@@ -15,7 +15,8 @@ fn server(name: &str, spec: &str, container: &str) -> String {
     )
 }
 
-/// The server `db`, which mounts `used.conf` with this text, and a file that nothing names.
+/// The server `db` with two mounted files: `used.conf`, which contains `file`, and `other.conf`, which no command
+/// refers to.
 fn configured(container: &str, file: &str) -> String {
     let data = serde_json::json!({"used.conf": file, "other.conf": "cluster-enabled yes"});
     let db = server("db", "replicas: 3", &format!("{container}, volumeMounts: [{{name: files, mountPath: /c}}]"));

@@ -1,7 +1,7 @@
 //! Finds the proxies in front of stores, such as HAProxy or PgBouncer, and the primaries to which they lead.
 //!
-//! The manifests only suggest a proxy. Each suggested port is then asked which server answers there, so nothing is
-//! written through a proxy that leads to a store outside of the deployment.
+//! The manifests can only suggest that a workload is a proxy. Gauntlet then connects to each suggested port and checks
+//! which server answers. This ensures that it never writes through a proxy to a store outside the deployment.
 
 use super::access::distinct_causes;
 use super::candidates::{STARTS_WITHIN, is_same_protocol};
@@ -34,12 +34,12 @@ findings! {
         => "{finding}";
 }
 
-/// Words in a proxy's settings that suggest that it may deliberately reject a client without TLS or from the wrong
-/// address.
+/// If a proxy's settings contain one of these words, the proxy may be rejecting Gauntlet's client on purpose, for
+/// example because the client lacks TLS or has the wrong address.
 const ACCESS_CONTROL_WORDS: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
 
-/// With this many connections, a proxy that chooses randomly between two servers is seen to reach both in 99.8 % of
-/// runs.
+/// How many connections are opened to each port. If a proxy chooses randomly between two servers, ten connections reach
+/// both servers in 99.8 % of runs.
 const CONNECTIONS: usize = 10;
 
 /// A port of a proxy at which only primaries have answered.
@@ -55,7 +55,7 @@ impl Reached {
     }
 }
 
-/// The proxies that lead only to these servers of a store, one for each Service.
+/// The proxies that lead only to servers in `group`. Returns at most one proxy for each Service.
 pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> Vec<Proxy> {
     let leads_only_to_group =
         |port: &&Reached| group.iter().filter(|server| port.leads_to(server)).count() == port.primaries.len();
@@ -82,8 +82,8 @@ pub fn may_have_proxy(ctx: &InspectionContext, store: &Store) -> bool {
     others.any(|workload| !suggested(&manifests, workload, programs, store.port.value, &hosts).is_empty())
 }
 
-/// The servers of the stores that the contract lists and that may have a proxy. A server that does not answer is left
-/// out: the status of its store reports that.
+/// Queries the servers of each store that is listed in the contract and may have a proxy. A server that does not answer
+/// is left out here, since the store's status checks report it.
 pub(super) async fn listed_servers(ctx: &InspectionContext) -> Result<Vec<Server>, Error> {
     let mut servers = Vec::new();
     for store in ctx.overlay_contract().listed_stores().filter(|store| may_have_proxy(ctx, store)) {

@@ -11,7 +11,7 @@ use gauntlet_core::yaml::Document;
 use schemars::{Schema, SchemaGenerator};
 use serde::Deserialize;
 
-/// Gives each store its driver.
+/// The contract's `stores` section. Reading it attaches a driver to each store.
 pub const SECTION: Section = Section { key: "stores", read, validate, schema, recognise };
 
 const FORMS: &str =

@@ -1,8 +1,9 @@
 //! Finds servers that clients treat as one store, but that are not connected to each other. Does no I/O.
 //!
-//! Servers that accept writes must be connected, directly or through others, if one Service or proxy balances over
-//! them, or if one is configured to join the other. Otherwise a client misses what another has written. Replicas are
-//! checked through the [status](gauntlet_core::status) of their store.
+//! Two servers that accept writes must be connected, directly or through other servers, in two cases: a Service or
+//! proxy balances clients over both, or one server is configured to join the other. Without that connection, a client
+//! misses what another client has written. Replicas are checked separately, through the [status](gauntlet_core::status)
+//! of their store.
 
 use super::proxies::Reached;
 use crate::driver::addresses;
@@ -68,7 +69,7 @@ fn balances(service: &Service) -> bool {
         && spec.session_affinity.as_deref() != Some("ClientIP")
 }
 
-/// Describes how the members are split; `None` if they are connected, or if one does not report its connections.
+/// Describes how the members are split; `None` if they are connected, or if any member does not report its connections.
 fn split(service: Option<String>, members: &[&Server], all: &[Server], services: &[Service]) -> Option<Split> {
     let first = members.first()?;
     let members: Vec<&Server> =

@@ -1,5 +1,5 @@
-//! Reports servers that look like a store with replicas, but do not replicate. This is a warning if the manifests may
-//! be meant as a one-time copy or as shards of a cache. It is a failure if the manifests declare continuous
+//! Reports servers that look like a store with replicas, but do not replicate. The result is a warning if the servers
+//! may be intended as a one-time copy or as shards of a cache. It is a failure if the manifests declare continuous
 //! replication.
 
 use super::{candidates, redis};
@@ -30,8 +30,8 @@ const REPLICATION: &str = concat!(
 const PROMOTION: &str =
     r"(?i:(?:replicaof|slaveof) no one)|pg_promote|pg_ctl\b.*\bpromote|\brm\s[^\n;&|]*standby\.signal";
 
-/// The host from which the store's primary should replicate according to its manifests, if that host leads only to pods
-/// outside the store.
+/// Detects a store that runs as a primary although its manifests configure it as a replica. Returns the host that it
+/// should replicate from, provided that this host leads only to pods outside the store.
 pub(super) fn stated_primary(ctx: &InspectionContext, store: &Store, services: &[Service]) -> Option<String> {
     let host = candidates::followed_host(ctx, store)?;
     let is_host_pod = |pod: &Pod| addresses::leads_to(&host, pod, services);
@@ -39,7 +39,7 @@ pub(super) fn stated_primary(ctx: &InspectionContext, store: &Store, services: &
     (!leads_to_own_pod && ctx.view().snapshot().pods.iter().any(|pod| is_host_pod(pod))).then_some(host)
 }
 
-/// A plan for each finding about the store.
+/// Returns a plan for each replication problem of the store. Running the plan only reports the problem.
 pub fn plans(store: &Store) -> Vec<Plan<'_>> {
     let name = || store.name.value.clone();
     let stated = store.inferred.as_ref().and_then(|inferred| inferred.stated_primary.clone());

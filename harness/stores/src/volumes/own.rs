@@ -1,4 +1,4 @@
-//! The run's test PVCs and pods, in a dedicated namespace that is deleted with them.
+//! Creates test PVCs and pods in a dedicated namespace, and deletes that namespace afterwards.
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -24,7 +24,7 @@ const CONTAINER: &str = "agent";
 /// A size that most provisioners support or round up.
 const SIZE: &str = "1Gi";
 
-/// Cloud disks are slow to provision.
+/// How long a test pod may take to start. Cloud disks are slow to provision.
 const RUNS_WITHIN: Duration = Duration::from_secs(90);
 
 const GONE_WITHIN: Duration = Duration::from_secs(90);

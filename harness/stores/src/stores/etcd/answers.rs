@@ -4,7 +4,8 @@ use gauntlet_core::status::{self, Group, Health, Position, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
-/// How many revisions a member may lack, since members are asked one by one while clients write.
+/// How many revisions a member may lag behind the leader. Some lag is normal, since the members are queried one by one
+/// while clients write.
 const MAX_LAG: u64 = 50;
 
 #[derive(Debug, Clone, Deserialize)]
@@ -60,7 +61,8 @@ impl EtcdStatus {
         serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
     }
 
-    /// The pod of the member that answers and that a majority follows.
+    /// The pod of the leader that a majority of the members follow; `None` if there is no such leader or it did not
+    /// answer.
     fn elected(&self) -> Option<String> {
         let answering = || self.members.iter().filter(|member| member.error.is_none());
         let has_majority =
@@ -104,7 +106,7 @@ impl EtcdStatus {
 mod tests {
     use super::*;
 
-    /// Members `etcd-0` and so on, each with its cluster, its id, its leader and its revision.
+    /// Builds a status from (cluster, id, leader, revision) tuples. The members are named `etcd-0`, `etcd-1` and so on.
     fn answer(members: &[(&str, &str, &str, u64)]) -> EtcdStatus {
         let member = |(number, (cluster, id, leader, revision)): (usize, &(&str, &str, &str, u64))| Member {
             endpoint: format!("http://etcd-{number}.etcd.shop.svc:2379"),

@@ -14,7 +14,7 @@ impl CredentialRules for Etcd {
         server.variable(&["ETCD_ROOT_PASSWORD"])?.text
     }
 
-    /// `etcdctl` takes `USER:PASSWORD` for a user.
+    /// Splits a user of the form `USER:PASSWORD`, which `etcdctl` accepts, into the user and the password.
     fn completed(&self, mut credentials: Credentials) -> Vec<Credentials> {
         if let Some((user, password)) = credentials.user.clone().as_deref().and_then(|user| user.split_once(':')) {
             credentials.user = Some(user.to_owned());

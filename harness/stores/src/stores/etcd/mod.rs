@@ -1,7 +1,7 @@
-//! The driver and the scenarios of etcd.
+//! The driver of etcd.
 //!
 //! - [`answers`]: the status that members report about themselves and their leader
-//! - `status`: the same as the status of a store
+//! - `status`: converts those answers to the status type that all stores share
 
 mod answers;
 mod credentials;

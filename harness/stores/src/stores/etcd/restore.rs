@@ -4,7 +4,7 @@ use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotResto
 use async_trait::async_trait;
 use serde_json::{Value, json};
 
-/// What follows the header of the first page of a bbolt database.
+/// The magic number of a bbolt database, which is etcd's file format. It follows the header of the first page.
 const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 
 pub struct Snapshots;
@@ -35,8 +35,8 @@ impl Restores for Snapshots {
         let restore = [program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"];
         match server.run(Image::Store, &restore).await {
             Err(NotRestored::Unknown(why)) if why.contains("expected sha256") => return Err(NotRestored::Damaged(why)),
-            // A copy of a member's own file has no checksum (etcd, "Disaster recovery"). A truncated snapshot has none
-            // either.
+            // A direct copy of a member's database file has no checksum (etcd, "Disaster recovery"), and neither has a
+            // truncated snapshot. Retry without the check, and treat the dump as damaged if that fails too.
             Err(NotRestored::Unknown(why)) if why.contains("missing hash") => {
                 let unchecked = [&restore[..], &["--skip-hash-check"]].concat();
                 server.run(Image::Store, &unchecked).await.map_err(|_| NotRestored::Damaged(why))?;

@@ -21,8 +21,8 @@ findings! {
     };
 }
 
-/// The slowest election: a member campaigns one to two election timeouts after the last heartbeat, by default 1 s
-/// (etcd, `Tuning`).
+/// The longest time that an election takes. A member starts one after one to two election timeouts without a heartbeat,
+/// and the default timeout is 1 s (etcd, `Tuning`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(2);
 
 /// The default if the contract promises no times: two elections, plus time for requests in flight. After a loss of

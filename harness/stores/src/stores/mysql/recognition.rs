@@ -15,7 +15,7 @@ pub(super) const SIGNS: ServerSignature = ServerSignature {
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = SIGNS.candidate(server)?;
     let database = setting(server, &["MARIADB_DATABASE", "MYSQL_DATABASE"], &mut candidate);
-    // The images give this user rights only in the database that is created with it.
+    // The MySQL and MariaDB images grant this user access only to the database that they create at first start.
     let user = setting(server, &["MARIADB_USER", "MYSQL_USER"], &mut candidate);
     let user = user.filter(|user| database.is_some() && password(server, user).is_some());
     let user = user.as_deref().unwrap_or("root");

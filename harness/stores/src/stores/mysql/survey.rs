@@ -1,4 +1,4 @@
-//! Which of several MySQL servers accepts writes.
+//! Finds out which of several MySQL servers accepts writes.
 
 use super::Mysql;
 use crate::driver::Members;

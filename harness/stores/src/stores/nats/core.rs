@@ -20,7 +20,7 @@ pub struct CoreNats {
     pub servers: usize,
 }
 
-/// Core NATS is surveyed like JetStream, since only the servers' answers tell the two apart.
+/// Core NATS reuses the JetStream driver's survey, since only the servers' answers show whether JetStream is enabled.
 static SURVEY: JetStream =
     JetStream { servers: 1, stream_replicas: 1, streams: vec![], sync_interval: None, misnamed: vec![] };
 

@@ -30,7 +30,7 @@ impl CredentialRules for Rules {
     }
 }
 
-/// In a URL, a name without a password is a token.
+/// Extracts the token from a URL such as `nats://TOKEN@host`. NATS treats a user name without a password as a token.
 fn token(url: &str) -> Option<&str> {
     let rest = url.strip_prefix("nats://").or_else(|| url.strip_prefix("tls://"))?;
     Some(rest.split_once('@')?.0).filter(|credentials| !credentials.contains(':'))

@@ -1,8 +1,8 @@
 //! NATS, with or without JetStream.
 //!
-//! - `driver`, `test_data`: the kind with JetStream; `core`: the kind without it
+//! - `driver`, `test_data`: the driver for NATS with JetStream; `core`: the driver for NATS without it
 //! - `peers`: replica state as reported by stream leaders
-//! - `status`: the same as the status of a store
+//! - `status`: converts that state to the status type that all stores share
 
 mod core;
 mod credentials;

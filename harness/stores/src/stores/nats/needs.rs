@@ -7,7 +7,8 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_lint::{Needs, Siblings};
 use std::time::Duration;
 
-/// `port` or `listen` in the block `cluster`, which may have other blocks before it.
+/// Matches the value of `port` or `listen` in the `cluster` block. Nested blocks, such as `tls`, may come before that
+/// value.
 const CLUSTER_PORT: &str = r#"\bcluster"?[\s:=]*\{(?:[^{}]|\{[^{}]*\})*?\b(?:port|listen)"?[\s:=]+["']?([^\s,;}"']+)"#;
 
 pub fn needs(server: &Container<'_>) -> Option<Needs> {
@@ -37,12 +38,12 @@ fn streams_directory(store_dir: &str) -> String {
     format!("{}/jetstream", store_dir.trim_end_matches('/'))
 }
 
-/// How long a server in lame duck mode takes to hand over its clients, including `lame_duck_grace_period`. SIGTERM
-/// stops the server immediately, without this mode.
+/// How long a graceful shutdown (lame duck mode) takes, including `lame_duck_grace_period`. `None` unless a lifecycle
+/// hook starts that mode, since SIGTERM alone stops the server immediately.
 fn lame_duck(server: &Container<'_>, stated: &Stated) -> Option<Duration> {
     let lifecycle = server.spec["lifecycle"].to_string();
     let is_signalled = ["ldm", "USR2"].iter().any(|signal| lifecycle.contains(signal));
-    // The default applies unless a file in a Secret has the setting.
+    // Also look for the setting in files that come from Secrets, before falling back to the default.
     let from_option = server.option("lame_duck_duration").and_then(|setting| setting.text);
     let time = stated.value("lame_duck_duration").or(from_option.as_deref()).unwrap_or("2m");
     HumanDuration::parse(time).map(|duration| duration.0).filter(|_| is_signalled)

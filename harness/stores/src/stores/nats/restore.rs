@@ -37,7 +37,7 @@ impl Restores for Snapshots {
         true
     }
 
-    /// The image may have nothing but the server, which is its entrypoint.
+    /// Passes only `args`, since the image may contain no program other than its entrypoint, the NATS server.
     fn container(&self) -> Value {
         json!({"args": ["--jetstream", "--store_dir", "/work/data", "--addr", "127.0.0.1"]})
     }
@@ -59,14 +59,15 @@ impl Restores for Snapshots {
     }
 }
 
-/// Parses the file beside a stream's archive that has the stream's configuration and state.
+/// Parses a stream's metadata file, which holds its configuration and state and lies next to its archive.
 fn description(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes)
         .ok()
         .filter(|info: &Value| info["config"]["name"].is_string() && info["state"].is_object())
 }
 
-/// Resets the settings that need the stream's cluster or disk, or would remove messages before they are read.
+/// Resets the stream settings that depend on the original cluster or disk, or that would expire messages before they
+/// are read back.
 fn reset_limits(config: &mut Value) {
     config["num_replicas"] = json!(1);
     config["placement"] = Value::Null;

@@ -1,4 +1,5 @@
-//! The status of a JetStream cluster: the cluster has a Raft group, and so has each stream and each consumer.
+//! Builds the status of a JetStream cluster. The cluster itself, each stream and each consumer have their own Raft
+//! group.
 
 use super::JetStream;
 use super::peers::{Peers, Server};
@@ -19,7 +20,8 @@ findings! {
         => "not every server has every stream, so some streams may keep their quorum";
 }
 
-/// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
+/// The longest time that an election takes. Followers become candidates 4 to 9 s after the last heartbeat (nats-server,
+/// `raft.go`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
 
 /// The default if the contract promises no times. `gauntlet init` proposes the same values.
@@ -60,7 +62,7 @@ impl Replicated for JetStream {
 }
 
 impl JetStream {
-    /// Builds the status from `peers`, leaving out the streams of earlier clients.
+    /// Builds the status from `peers`. Ignores test streams that earlier Gauntlet clients have left behind.
     fn status_of(&self, peers: &Peers, test_stream: &str, pods: Vec<String>) -> Status {
         let mut groups = vec![servers(peers)];
         for stream in &peers.streams {
@@ -108,7 +110,7 @@ fn servers(peers: &Peers) -> Group {
     Group { name: "the cluster".to_owned(), holds: Holds::Nothing, members, ..Group::default() }
 }
 
-/// Why the endpoints do not tell which server runs in which pod.
+/// Describes the problem if the endpoints cannot be matched one to one with the pods.
 fn endpoint_mismatch(peers: &Peers, pods: &[String]) -> Option<String> {
     if let Some(server) = peers.servers.iter().find(|server| !pods.iter().any(|pod| pod == server.pod())) {
         return Some(format!("the endpoint {} matches no pod", server.endpoint));

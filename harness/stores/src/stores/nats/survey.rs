@@ -114,7 +114,7 @@ fn add_monitoring_data(answer: &mut Answer, settings: &Value, routes: &Value) {
     // A leaf node reaches the others through its hub, which may be anywhere.
     let is_leaf = list(&settings["leaf"], "remotes").next().is_some();
     answer.links = (!is_leaf).then(|| addresses.collect());
-    // Two servers have several routes between them.
+    // Count distinct server ids, since two servers may have several routes between them.
     let others: BTreeSet<&str> = list(routes, "routes").filter_map(|route| route["remote_id"].as_str()).collect();
     answer.facts["routes"] = others.len().into();
     let storage = &settings["jetstream"]["config"];

@@ -8,7 +8,8 @@ use gauntlet_core::manifests::container::Container;
 /// The usual superuser, and the database that every server has.
 const POSTGRES: &str = "postgres";
 
-/// libpq reads a key only from a regular file that others cannot read. Every container can write to `/dev/shm`.
+/// A script that copies the TLS files to a private directory, since libpq reads a key only from a regular file that
+/// other users cannot read. The directory is in `/dev/shm`, which is writable in every container.
 const PRIVATE_FILES: &str = r#"if [ -n "$key" ]; then
   umask 077; own=$(mktemp -d /dev/shm/gauntlet.XXXXXX) || exit
   trap 'rm -r "$own"' EXIT

@@ -1,6 +1,6 @@
 //! PostgreSQL: one server, or a primary with replicas.
 //!
-//! - `recognition`, `patroni`: finding it in manifests; `survey`: on a cluster
+//! - `recognition`, `patroni`: finding PostgreSQL in manifests; `survey`: identifying its running servers
 //! - `servers`: querying the servers; `status`: their roles and positions
 
 mod credentials;

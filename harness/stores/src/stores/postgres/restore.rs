@@ -1,4 +1,4 @@
-//! Restores what `pg_dump` and `pg_dumpall` write, in every format, and base backups.
+//! Restores base backups, and the output of `pg_dump` and `pg_dumpall` in every format.
 
 use super::Postgres;
 use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
@@ -6,7 +6,8 @@ use async_trait::async_trait;
 
 const ARCHIVE: &[u8] = b"PGDMP";
 
-/// Turns an archive into a script. Only a `pg_restore` as new as the Job's `pg_dump` reads it.
+/// Converts an archive to an SQL script. This runs in the backup Job's image, since `pg_restore` must be at least as
+/// new as the `pg_dump` that wrote the archive.
 const TO_SCRIPT: &str = r"
 for directory in /work/dump/definitions /work/dump; do
   [ -e $directory/archive ] || continue

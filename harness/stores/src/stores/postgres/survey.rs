@@ -1,4 +1,5 @@
-//! Tells from its servers whether a PostgreSQL has replicas, and whether a manager chooses its primary.
+//! Queries PostgreSQL servers to find out whether they have replicas, and whether a failover manager such as Patroni
+//! chooses the primary.
 
 use super::recognition::managed_failover;
 use super::servers::Servers;

@@ -1,5 +1,5 @@
 //! Builds the status of a Redis Cluster. Each node has its own view of the cluster. The shards are taken from the view
-//! that most nodes share, but whether a node accepts writes is taken from that node's view.
+//! that most nodes share, but whether a node accepts writes is taken from that node's own view.
 
 use super::Cluster;
 use super::live::{self, NOTICED_WITHIN, Nodes};
@@ -115,7 +115,7 @@ fn views(answers: &[Answer]) -> Vec<Topology> {
     answers.iter().filter_map(|answer| answer.view.clone()).collect()
 }
 
-/// `size` is the promised number of members of a shard.
+/// Builds the status from the nodes' answers. `size` is the number of members that each shard should have.
 fn from_answers(answers: &[Answer], size: usize, pod_of: impl Fn(&Node) -> Option<String>) -> Status {
     let views = views(answers);
     let Some(view) = topology::majority_view(&views) else {
@@ -182,7 +182,7 @@ mod tests {
     const BEFORE: &str = "a a:1@2 master - 0 0 1 connected 0-16383\nb b:1@2 slave a 0 0 1 connected\n";
     const AFTER: &str = "a a:1@2 master,fail - 0 0 1 connected\nb b:1@2 master - 0 0 2 connected 0-16383\n";
 
-    /// The answer of the node whose id, address and pod have this name.
+    /// Builds a node's answer. `name` serves as the node's id, address and pod name.
     fn answer(name: &str, role: Role, view: &str) -> Answer {
         let view = view.replace(&format!("{name}:1@2 "), &format!("{name}:1@2 myself,"));
         Answer { member: Member::new(name, role), view: Topology::parse(&view).ok() }

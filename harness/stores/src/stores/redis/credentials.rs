@@ -29,7 +29,7 @@ impl CredentialRules for Rules {
         found
     }
 
-    /// A name without a password may be a `nopass` user, which accepts any password.
+    /// Gives a user without a password a dummy one. Such a user may be a `nopass` user, which accepts any password.
     fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
         let password = credentials.password.clone().or_else(|| credentials.user.as_ref().map(|_| "any".to_owned()));
         vec![Credentials { password, database: None, ..credentials }]
@@ -68,7 +68,8 @@ fn add_line(line: &str, found: &mut Candidates) {
             "requirepass" | "masterauth" | "primaryauth" | "sentinel-pass" => {
                 found.credential_sets.push(credentials(None, Some(word)))
             }
-            // The name of the primary comes first, except in `SENTINEL SET`.
+            // The syntax is `auth-pass PRIMARY PASSWORD`, except in `SENTINEL SET`, where the password follows
+            // directly.
             "auth-pass" => {
                 found.credential_sets.push(credentials(None, Some(words.get(index + 2).copied().unwrap_or(word))))
             }
@@ -83,7 +84,7 @@ fn add_line(line: &str, found: &mut Candidates) {
     }
 }
 
-/// A key prefix that satisfies an ACL rule such as `~orders:*`, whatever follows the prefix.
+/// Derives a key prefix from an ACL rule such as `~orders:*`. The rule allows every key that starts with that prefix.
 fn prefix(rule: &str) -> Option<String> {
     let pattern = rule.trim_start_matches("%RW").strip_prefix('~')?.strip_suffix('*')?;
     // A hash tag would put all keys into one slot.

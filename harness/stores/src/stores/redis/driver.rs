@@ -152,8 +152,8 @@ impl Driver for Single {
         if base.persistence == Persistence::Never && self.saves {
             base.persistence = Persistence::AtStop;
         }
-        // The contract's loss limit for drains applies to every fault, if it refers to this server's durability
-        // promise.
+        // If the contract's loss limit under `drain` refers to this server's durability promise, that limit applies to
+        // every fault.
         let covers = |share: &Share| {
             self.append_only && store.durability().is_some_and(|promise| promise.value == share.promise)
         };

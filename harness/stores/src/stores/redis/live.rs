@@ -7,8 +7,8 @@ use std::time::Duration;
 
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long a primary takes to notice that it is alone. Replicas report once a second, and the primary counts them once
-/// a second.
+/// How long a primary takes to notice that it has lost its replicas. Replicas report once a second, and the primary
+/// counts them once a second.
 pub const NOTICED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The servers of one store.
@@ -42,7 +42,7 @@ impl Nodes<'_> {
         self.0.pod_at(&node.address)
     }
 
-    /// The live value of a setting; `None` if the node does not return it, as where `CONFIG` is disabled.
+    /// The live value of a setting; `None` if the node does not return it, for example because `CONFIG` is disabled.
     pub async fn setting(&self, pod: &str, name: &str) -> Option<String> {
         value_of(&self.query(pod, &["CONFIG", "GET", name]).await.ok()?, name).map(str::to_owned)
     }
@@ -61,7 +61,7 @@ fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix(':'))
 }
 
-/// Reads the answer to `CONFIG GET`: the name and its value, a line each.
+/// Parses the answer to `CONFIG GET`, which has the setting's name on one line and its value on the next.
 fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
     let mut words = answer.split_whitespace();
     words.next().filter(|word| *word == name)?;

@@ -1,7 +1,7 @@
 //! Redis and Valkey: as a cluster, with Sentinel, or as a single primary.
 //!
-//! - `driver`, `test_data`: the three kinds
-//! - `recognition`, `survey`: what manifests and servers show of an inferred Redis
+//! - `driver`, `test_data`: the drivers and the test dataset of these three kinds
+//! - `recognition`, `survey`: detecting a Redis from its manifests and from its running servers
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`, `sentinels`: querying the nodes and the Sentinels
 //! - `status`: the status of a Redis with one primary; `cluster_status`: that of a cluster
@@ -78,7 +78,7 @@ pub struct Sentinel {
     down_after: Option<Duration>,
 }
 
-/// Whether an inferred store has several primaries and lacks replicas for them.
+/// Whether an inferred store has several primaries but no replicas.
 pub(super) fn has_lone_primaries(store: &Store) -> bool {
     let is_lone = |cluster: &Cluster| cluster.primaries > 1 && cluster.replicas_per_primary == 0 && store.is_inferred();
     downcast(store).is_some_and(is_lone)

@@ -53,7 +53,8 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     })
 }
 
-/// `dir` is relative to the working directory, which a script may change.
+/// The server's data directory. A relative `dir` is resolved against the working directory, so the result is `None` if
+/// the start script runs `cd`.
 fn directory(server: &Container<'_>, stated: &Stated) -> Option<String> {
     let dir = stated.directory("dir", ".").filter(|directory| directory.starts_with('/') || !server.starts(&["cd"]))?;
     let usual = usual_directory(server, "/data", &["/bitnami/redis/data", "/bitnami/valkey/data"]);

@@ -50,7 +50,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     {
         with_sentinel(&sentinel, &mut candidate, append_only, pods.saturating_sub(1));
     } else if pods > 1 {
-        // Nothing changes the roles, and by convention the first pod is the primary.
+        // Without Sentinel or cluster mode the roles are fixed, and by convention the first pod is the primary.
         candidate.endpoints = members(server, candidate.port).into_iter().flatten().take(1).collect();
         candidate.doubt = Some(UNKNOWN_PRIMARY.to_owned());
         candidate.obstacle = candidate.doubt.clone().filter(|_| candidate.endpoints.is_empty());

@@ -7,8 +7,8 @@ pub struct Snapshots;
 
 #[async_trait]
 impl Restores for Snapshots {
-    /// A copy of a data directory with append-only files counts as one dump, since those files are newer than its RDB
-    /// file.
+    /// If the backup contains append-only files, uses those and ignores the RDB files, which hold older data. Each
+    /// append-only manifest, with the files beside it, is one dump.
     fn dumps(&self, files: &Files) -> Vec<Dump> {
         let manifests =
             files.iter().filter(|(path, content)| path.ends_with(".manifest") && content.starts_with(b"file "));

@@ -32,7 +32,7 @@ struct View {
 }
 
 impl View {
-    /// Reads the answer to `SENTINEL MASTERS`: names and values, a line each.
+    /// Parses the answer to `SENTINEL MASTERS`, in which field names and values alternate, one per line.
     fn parse(answer: &str) -> Option<Self> {
         let lines: Vec<&str> = answer.lines().map(str::trim).collect();
         let text = |name: &str| lines.chunks(2).find(|pair| pair[0] == name)?.get(1).copied();

@@ -15,7 +15,8 @@ check_kinds! {
 /// The default `cluster-node-timeout`, after which nodes consider a peer failed.
 pub const NODE_TIMEOUT_MS: u64 = 15_000;
 
-/// The settings of the append-only file. A Redis with `appendOnly: false` may still write one.
+/// The required settings of the append-only file. With `appendOnly: false` nothing is required, so the server may still
+/// write such a file.
 pub fn append_only_settings(append_only: bool, store: &Store) -> Vec<Setting<'_>> {
     let file = Setting::new(APPEND_ONLY_FILE, "appendonly", "yes", "no", store.durability());
     let sync = Setting::new(SYNC_INTERVAL, "appendfsync", "everysec", "everysec", store.durability());

@@ -12,7 +12,8 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Group, Quorum, Settings, Status};
 use std::time::Duration;
 
-/// The time for the election and the promotion once the primary counts as down, if the contract sets no limit.
+/// How long Sentinel may take to elect a leader and promote a replica after it considers the primary down. Used if the
+/// contract sets no limit.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(30);
 
 #[async_trait]
@@ -71,7 +72,7 @@ async fn add_settings(status: &mut Status, nodes: Nodes<'_>) {
     if !info.contains("min_slaves_good_slaves") {
         return status.quorums.push(Quorum::new(nodes.0.names(), 1, "one server has to be the primary"));
     }
-    // Where `CONFIG` is disabled, `INFO` shows only that the setting is in effect.
+    // If `CONFIG` is disabled, the value is unknown. `INFO` has shown that the setting is in effect, so assume 1.
     let replicas = number("min-replicas-to-write").await.unwrap_or(1);
     let because = format!("its primary has a min-replicas-to-write of at least {replicas}");
     status.quorums.push(Quorum::new(nodes.0.names(), replicas.saturating_add(1), &because));

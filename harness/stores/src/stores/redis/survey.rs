@@ -1,4 +1,4 @@
-//! Tells from the answers of its servers whether a Redis is a cluster, is watched by Sentinels, or has a fixed primary.
+//! Queries Redis servers to find out whether they form a cluster, are monitored by Sentinels, or have a fixed primary.
 
 use super::recognition::{cluster_failover, sentinel_failover};
 use super::settings::NODE_TIMEOUT_MS;
@@ -76,7 +76,8 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
     }
     let primaries = count(view.primaries().count().max(1));
     let replicas_per_primary = (count(group.servers.len()) / primaries).saturating_sub(1);
-    // The server may ignore the timeout in its manifests, so that value may lengthen the default but never shorten it.
+    // If the live timeout is unknown, use the longer of the manifests' value and the default, since the server may
+    // ignore the value in its manifests.
     let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |cluster| cluster.node_timeout_ms);
     let node_timeout_ms = facts.timeout_ms.unwrap_or(stated.max(NODE_TIMEOUT_MS));
     Ok(Shape {

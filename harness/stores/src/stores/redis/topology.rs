@@ -46,7 +46,7 @@ impl Topology {
         self.nodes.iter().find(|node| node.id == id)
     }
 
-    /// Slots that a primary which is not failing serves.
+    /// The number of slots that are served by healthy primaries.
     pub fn served(&self) -> u32 {
         let alive = self.primaries().filter(|node| !node.is_failing);
         alive.flat_map(|node| &node.slots).map(|(from, to)| u32::from(to - from) + 1).sum()
@@ -109,7 +109,8 @@ pub fn elected(views: &[Topology], slots: &[(u16, u16)]) -> Option<String> {
     votes.into_iter().find(|(_, count)| count * 2 > views.len()).map(|(id, _)| id)
 }
 
-/// The view that most nodes share, by the roles, slots and health of the nodes in it. A single node may lag behind.
+/// The view that most nodes share, since a single node's view may be out of date. Two views are equal if they agree on
+/// the role, the slots and the health of every node.
 pub fn majority_view(views: &[Topology]) -> Option<&Topology> {
     let is_in = |node: &Node, view: &Topology| {
         view.node(&node.id).is_some_and(|other| {
