@@ -1,5 +1,5 @@
-//! The bundled systems are embedded in the binary. Renderers need real files, so each version is unpacked once into the
-//! user's cache.
+//! The bundled systems are embedded in the binary. kustomize and Helm need real files, so each version of the systems
+//! is unpacked once into the user's cache.
 
 use parking_lot::Mutex;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -1,7 +1,7 @@
 //! Finds systems under test: bundled ones by name, others by the directory of their contract.
 //!
-//! The bundled systems are compiled into the program ([`bundled`]), which needs nothing beside it. A program that was
-//! built in a checkout and runs there uses the files of that checkout, so that errors name the file to edit.
+//! The bundled systems are compiled into the binary ([`bundled`]), so the binary needs no other files. A binary that
+//! runs inside a Gauntlet checkout uses the checkout's files instead, so that errors name the file to edit.
 
 mod bundled;
 mod mutants;
@@ -14,7 +14,7 @@ use gauntlet_core::{Contract, Error, suggest};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// The file that makes a directory a system.
+/// The file name of a contract. A directory that contains this file is a system.
 pub const CONTRACT: &str = "system.yaml";
 
 /// The JSON schema of a contract, with which editors complete and check it.
@@ -39,7 +39,7 @@ fn directory() -> Result<PathBuf, Error> {
     })
 }
 
-/// The systems of the checkout that a program was built in.
+/// The `scenarios/systems` directory of the Gauntlet checkout that contains `program`, if there is one.
 fn in_checkout(program: &Path) -> Option<PathBuf> {
     let checkouts = program.ancestors().filter(|directory| directory.join("harness/systems/Cargo.toml").is_file());
     checkouts.map(|root| root.join("scenarios/systems")).find(|directory| directory.is_dir())
@@ -63,8 +63,8 @@ fn names_in(directory: &Path) -> Vec<String> {
     names
 }
 
-/// Loads a bundled system by its name, or any system by the directory of its contract. Also allows the crate
-/// `confinement` to read the system's repository from then on.
+/// Loads a bundled system by its name, or any system by the directory of its contract. Also adds the system's
+/// repository to the paths that Gauntlet's file sandbox (the crate `confinement`) allows it to read.
 ///
 /// # Errors
 /// There is no such system, or its contract is invalid; the error lists every problem with its position.
@@ -112,7 +112,7 @@ pub fn is_bundled(file: &Path) -> bool {
     real(file).zip(bundled).is_some_and(|(file, bundled)| file.starts_with(bundled))
 }
 
-/// Whether there is a system of that name, or one whose contract lies in that directory.
+/// Whether `system` is the name of a bundled system, or a directory that contains a contract.
 pub fn is_known(system: &str) -> bool {
     find(system, directory().as_deref().ok()).is_some()
 }

@@ -1,12 +1,12 @@
 //! Mutants of a system: overlays that are each deliberately broken in one way, and the check that must detect each.
 //!
-//! A mutant is a kustomization or a chart in `mutants/SCENARIO/NAME` beside the contract. Its annotations say more:
+//! A mutant is a kustomization or a chart in `mutants/SCENARIO/NAME` beside the contract. Its optional annotations are:
 //!
 //! - `gauntlet.test/breaks`: the promise that it breaks
 //! - `gauntlet.test/check`: the check that has to notice it, such as `redis.failover/replica-takeover`
-//! - `gauntlet.test/overlay`: the overlay that it is a variant of, where that is not the default one
-//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if it reads files outside of its directory and
-//!   its overlay may not
+//! - `gauntlet.test/overlay`: the overlay that it is a variant of, if that is not the default overlay
+//! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if the mutant reads files outside of its directory,
+//!   but its overlay does not allow that
 
 use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
 use gauntlet_core::{Check, Error, Situation, suggest, yaml};
@@ -40,8 +40,8 @@ impl Mutant {
         format!("{}/{}", self.scenario, self.name)
     }
 
-    /// Whether this check counts as detecting the mutant, regardless of its promise. A failure to start does not count,
-    /// unless the mutant names that check or its scenario is `deployment.ready`.
+    /// Whether a failure of this check counts as detecting the mutant, regardless of the check's promise. A failure to
+    /// start does not count, unless the mutant names that check or the mutant's scenario is `deployment.ready`.
     pub fn is_noticed_by(&self, check: &Check) -> bool {
         let is_startup_check = [MANIFESTS_ACCEPTED, WORKLOAD_STARTS, JOB_ENDS].into_iter().any(|kind| check.is(kind))
             && check.situation == Some(Situation::NoFault);
