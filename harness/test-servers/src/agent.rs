@@ -1,4 +1,4 @@
-//! Runs the agent as a local process, as it runs in pods.
+//! Runs the agent, which normally runs in Gauntlet's pods, as a local process.
 
 use std::process::Command;
 use std::time::{Duration, Instant};

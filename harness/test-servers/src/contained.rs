@@ -13,7 +13,7 @@ use tokio::runtime::Runtime;
 
 use super::{free_port, require, strings, wait_until};
 
-/// Identifies the containers of these tests, in case a test is killed.
+/// A label on the containers of these tests, so that leftovers can be found if a test is killed.
 const LABEL: &str = "gauntlet.test/contained";
 
 /// Time that a server gets to exit after SIGTERM.
@@ -157,8 +157,8 @@ impl Drop for Server {
 
 /// An image with one program, the libraries that it is linked with, and a place for its data.
 ///
-/// Built without the cache: cached intermediate images are shared, and a test that removes its image would remove them
-/// under another test's build ("failed to get digest").
+/// The image is built without Docker's cache. Cached intermediate images are shared, so a test that removes its image
+/// could delete them while another test is building ("failed to get digest").
 fn build(runtime: &Runtime, image: &str, program: &str) -> GenericImage {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path().join("root");

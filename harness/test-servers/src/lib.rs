@@ -1,5 +1,5 @@
 //! For tests only: real Redis, NATS, PostgreSQL and etcd servers on loopback, and the agent's clients that use them.
-//! They are on free ports, in temporary directories, and end with the test, also with one that panics.
+//! The servers use free ports and temporary directories. They are stopped when the test ends, even if it panics.
 
 pub mod agent;
 #[cfg(feature = "containers")]
@@ -22,7 +22,8 @@ use nix::sys::signal::Signal;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 
-/// Ends the current test as ignored unless these programs are installed, after installing what a run would install.
+/// Installs the store programs that a Gauntlet run would install. Then ends the current test as ignored if any of
+/// `programs` is still missing.
 pub fn require(programs: &[&str]) {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(install);
@@ -44,15 +45,15 @@ fn install() {
     }
 }
 
-/// The ports that tests hand out: below those that the kernel gives to outgoing connections (32768 and up by default),
-/// one of which would otherwise take a port between its choice and its use.
+/// The range of ports for test servers. It lies below the kernel's ephemeral ports (32768 and up by default), so that
+/// an outgoing connection cannot take a chosen port before the server binds it.
 const PORTS: std::ops::Range<u16> = 12_000..28_000;
 
 /// A port that is currently unused and that this process has not handed out before.
 pub fn free_port() -> u16 {
     static GIVEN: AtomicU32 = AtomicU32::new(0);
     let size = u32::from(PORTS.end - PORTS.start);
-    // Concurrent test processes start at distant offsets.
+    // Each test process starts at a different offset in the range, so that concurrent processes rarely collide.
     let first = std::process::id().wrapping_mul(257) % size;
     (0..size)
         .map(|_| PORTS.start + ((first + GIVEN.fetch_add(1, Ordering::Relaxed)) % size) as u16)
@@ -194,7 +195,7 @@ impl Pki {
         self.directory.path().join(name).display().to_string()
     }
 
-    /// The client's side, as environment for the agent.
+    /// The environment variables that give the agent the CA, the client certificate and the client key.
     pub fn env(&self, prefix: &str) -> Vec<(String, String)> {
         [("CA", "ca.crt"), ("CERT", "client.crt"), ("KEY", "client.key")]
             .into_iter()

@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use super::{Process, free_port, stdout_of, strings, wait_until};
 
-/// The server refuses to run as root.
+/// The user that runs the server, since PostgreSQL refuses to run as root.
 const USER: &str = "postgres";
 
 const AS_USER: [&str; 5] = ["--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig", "KILL"];
@@ -21,7 +21,7 @@ pub struct Server {
     directory: TempDir,
 }
 
-/// Each release has its programs in a directory of its own.
+/// The path of a PostgreSQL program. Debian installs each release's programs in a separate directory.
 fn program(name: &str) -> String {
     let releases = std::fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed").flatten();
     let programs = releases.map(|release| release.path().join("bin").join(name)).filter(|path| path.is_file());

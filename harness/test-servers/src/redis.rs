@@ -26,7 +26,7 @@ pub struct Node {
     directory: TempDir,
 }
 
-/// A cluster with TLS and a password, of nodes called `localhost`.
+/// A Redis Cluster with TLS and a password. Every node announces the host name `localhost`.
 pub struct Cluster {
     pub nodes: Vec<Node>,
     pub pki: Pki,
