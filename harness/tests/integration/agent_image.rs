@@ -8,7 +8,8 @@ use test_servers::stdout_of;
 /// The run label of this test's images; no real run has it.
 const RUN: &str = "test-of-the-agent-image";
 
-/// Size allowed besides the program: a C library and `nft`, not a distribution.
+/// How many bytes the image may contain besides the program. This is enough for a C library and `nft`, but not for a
+/// Linux distribution.
 const LIBRARIES: u64 = 20 << 20;
 
 fn docker(arguments: &[&str]) -> String {

@@ -1,4 +1,5 @@
-//! Invalid input: one clear error with what to do next, exit code 2, and nothing left behind.
+//! Tests that invalid input gives one clear error that says what to do next, exits with code 2, and leaves nothing
+//! behind.
 
 use crate::support::{Ended, Place};
 
@@ -16,7 +17,7 @@ fn refused(arguments: &[&str], says: &[&str]) {
     assert_refused(&place, &ended, says);
 }
 
-/// A run of Cordum with its contract changed.
+/// Replaces `from` with `to` in the contract of the bundled system Cordum, and asserts that the run is refused.
 fn refused_contract(from: &str, to: &str, says: &[&str]) {
     let place = Place::new();
     let system = place.system(|text| {
@@ -128,7 +129,7 @@ fn an_option_that_would_have_no_effect_is_refused() {
     }
 }
 
-/// Clients hang: their connection is accepted, and never answered.
+/// The fake API server accepts the connection but never answers, so a client without a timeout would hang.
 fn a_silent_api_server_is_reported_within_ten_seconds() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent.local_addr().expect("an address");

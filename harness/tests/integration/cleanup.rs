@@ -5,7 +5,7 @@ use crate::support::{Place, host, run_until, signal};
 use gauntlet_engine::bus::now_ms;
 use std::process::Command;
 
-/// The stages of a run's set-up, by the line that announces them.
+/// The output lines that announce the stages of a run's set-up.
 const SET_UP: [&str; 4] =
     ["bring up the cluster", "create the prerequisites", "apply the overlay", "wait for the steady state"];
 
@@ -15,14 +15,16 @@ const FAULT: &str = "[drain.nodes] took effect";
 /// A run of a small system, which starts quickly.
 const SMALL_RUN: [&str; 4] = ["run", "guestbook", "--only", "drain.nodes"];
 
-/// Time within which a server exits by itself if its launcher died before the cluster was recorded.
+/// How long the embedded cluster's server may take to exit by itself. It does so if the process that launched it died
+/// before recording the cluster.
 const SELF_END: std::time::Duration = std::time::Duration::from_secs(10);
 
-/// Time within which an interrupted run starts to clean up. Only a cluster launch is completed first.
+/// How soon an interrupted run must start to clean up. The exception is a cluster launch, which the run completes
+/// first.
 const NOTICED_WITHIN_MS: u64 = 5_000;
 
-/// Time within which a run reports that its cluster has died. It sees a connection close, without polling, and its
-/// events are timestamped.
+/// How soon a run must report that its cluster has died. The limit can be short, since the run notices the closed
+/// connection without polling, and the test reads the time from the event's timestamp.
 const REPORTED_WITHIN_MS: u64 = 5_000;
 
 /// The time of the first event whose line contains all of `says`.
@@ -31,7 +33,8 @@ fn event_time(events: &str, says: &[&str]) -> Option<u64> {
     serde_json::from_str::<serde_json::Value>(line).ok()?["at_ms"].as_u64()
 }
 
-/// A run whose cluster's server, or that server's supervisor, is killed while it waits.
+/// Kills the embedded cluster's server, or that server's supervisor, while a run waits for the steady state. Asserts
+/// that the run reports this promptly and leaves nothing behind.
 fn a_run_whose_cluster_dies(is_supervisor: bool) {
     live_test::require_root();
     let place = Place::new();
@@ -83,7 +86,8 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }
 
-/// Interrupts a run at a moment, and asserts that the run writes its reports and leaves nothing else.
+/// Interrupts a run when it prints `moment`, and asserts that the run writes its reports and leaves nothing else
+/// behind.
 fn interrupt(moment: &str) {
     live_test::require_root();
     let network = host::network();
@@ -119,7 +123,7 @@ fn a_run_that_is_interrupted_during_its_set_up_cleans_up_and_reports() {
     SET_UP.into_iter().for_each(interrupt);
 }
 
-/// Kills a run at a moment, and asserts that `gauntlet clean` removes all of it.
+/// Kills a run when it prints `moment`, and asserts that `gauntlet clean` removes everything that the run left.
 fn kill_and_clean(arguments: &[&str], moment: &str) {
     live_test::require_root();
     let network = host::network();

@@ -1,12 +1,12 @@
-//! Deployments with a known defect, each before and after its fix. `tests/track-record` has those of
-//! `docs/track-record.md`, and `tests/defects` has others.
+//! Runs Gauntlet on deployments with a known defect, each before and after its fix. `tests/track-record` has the
+//! defects that `docs/track-record.md` describes, and `tests/defects` has further ones.
 //!
 //! A line of a directory's `index.tsv` has these columns:
 //! 1. the name of a subdirectory
 //! 2. the arguments, with `{}` for `before` or `after`
 //! 3. a pattern that names the defect in the output
 //! 4. `found` or `missed`; the fixed version must pass in either case
-//! 5. if it is missed: the verdict that is printed in its place, with exit code 0
+//! 5. if it is missed: the verdict that Gauntlet prints instead, with exit code 0
 //! 6. if it is missed: why
 
 use crate::support::{Ended, Place, ended, in_harness};
@@ -64,7 +64,8 @@ impl Defect {
     }
 }
 
-/// Joins each indented line to the one before if its first word did not fit there, since patterns match within a line.
+/// Undoes the summary's line wrapping, since the patterns match within one line. An indented line counts as wrapped if
+/// its first word would not have fitted on the previous line.
 fn unwrapped(summary: &str) -> String {
     const WIDTH: usize = 80;
     let mut text = String::new();

@@ -1,10 +1,10 @@
-//! Comparing and merging runs from their events.
+//! Tests the commands that compare and merge runs from their recorded events.
 
 use crate::support::Place;
 
 const RUN: &str = include_str!("report/failed.jsonl");
 
-/// A place with one recorded run.
+/// A temporary working directory that contains one recorded run.
 fn place() -> Place {
     Place::with_files(&[("reports/failed/events.jsonl", RUN)])
 }

@@ -1,5 +1,5 @@
-//! Tests the clients and checkers against single servers in containers that are stopped, paused and killed. A server
-//! that keeps its data is judged clean, and data loss is detected.
+//! Tests the clients and checkers against single servers in containers that are stopped, paused and killed. The
+//! checkers must report no anomaly if the server keeps its data, and must detect any data loss.
 
 use std::time::Duration;
 
@@ -13,12 +13,12 @@ use test_servers::wait_until;
 
 use super::AGENT;
 
-/// How many operations of each client are enough to judge.
+/// The number of successful operations that a checker needs from each client to reach a verdict.
 const ENOUGH: u64 = 100;
 
 const SOON: Duration = Duration::from_secs(30);
 
-/// There are no replicas, so all writes are plain.
+/// There are no replicas, so all writes are `plain`: none waits for a replica's confirmation.
 const NEEDS: Needs = Needs { plain: ENOUGH, waited: 0 };
 
 fn redis_client(server: &Server) -> Client {

@@ -24,7 +24,8 @@ fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
     client.await_ok(50, Duration::from_secs(30));
 
     cluster.kill(1);
-    // Requests that were under way may still be acknowledged, also after the killed member's have failed.
+    // Requests in flight may still be acknowledged, even after the requests to the killed member have failed. So take
+    // the first count only after some requests have gone unanswered.
     let first = unanswered(&client, 5);
     assert_eq!(unanswered(&client, 5)["ok"], first["ok"]);
 
@@ -47,7 +48,7 @@ fn unanswered(client: &Client, more: u64) -> Value {
     })
 }
 
-/// Runs an `agent dataset` command.
+/// Runs an `agent store etcd` command on the test dataset.
 fn dataset(cluster: &Cluster, words: &[&str]) {
     stdout_of(AGENT.command(&["store", "etcd"]).args(words).envs(cluster.env()));
 }

@@ -1,4 +1,4 @@
-//! The inventories of real servers have the application's data, and none of Gauntlet's own.
+//! Tests that the inventory of a real server lists the application's data, but not Gauntlet's test data.
 
 use std::process::Command;
 

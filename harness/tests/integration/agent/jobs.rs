@@ -51,8 +51,8 @@ fn jobs_that_were_confirmed_before_the_work_are_found_lost() {
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
 }
 
-/// At this job duration the other workers are always busy. The large batch makes the restarted worker claim their jobs
-/// too. A batch of the default size could be filled by the killed worker's jobs alone.
+/// With 500 ms jobs, the other workers are always busy. The large batch makes the restarted worker claim their jobs
+/// too. With the default batch size, it might claim only the jobs of the killed worker.
 fn jobs_that_a_starting_worker_takes_from_others_are_found_done_twice() {
     let report = after_a_loss(&[("JOB_RESET_AT_START", "true"), ("JOB_DURATION_MS", "500"), ("JOB_BATCH", "256")]);
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");

@@ -1,4 +1,4 @@
-//! The agent's clients and tools against real servers on loopback.
+//! Tests the agent's clients and tools against real servers on loopback.
 
 #[cfg(feature = "containers")]
 mod contained;

@@ -64,7 +64,8 @@ fn consumer_with_a_backlog_is_drained_to_the_end() {
     let other = AGENT.client("nats", &servers.env(), json!({"client": "other"}));
     other.await_ok(1000, Duration::from_secs(60));
     drop(other);
-    // At the pace of its load, the consumer needs 30 seconds for the backlog.
+    // At the rate that `pause_ms` sets, the consumer would need 30 seconds for the backlog, far longer than
+    // `verify_timeout_ms`.
     let settings = json!({"store": {"consumer": "taker"}, "pause_ms": 1000, "verify_timeout_ms": 5000});
     let client = AGENT.client("nats", &servers.env(), settings);
     client.await_ok(1, Duration::from_secs(20));
@@ -80,7 +81,7 @@ fn without_quorum_nothing_is_acknowledged() {
     servers.kill(0);
     servers.kill(1);
     let from_us = now_us();
-    // The first timeout after the kill shows that the clients have met the lack of quorum.
+    // Failed or unanswered publishes after the kill show that the client has run into the loss of quorum.
     let before = client.status()["unknown"].as_u64().unwrap() + client.status()["failed"].as_u64().unwrap();
     test_servers::wait_until("publishes fail without quorum", Duration::from_secs(20), || {
         let status = client.status();

@@ -15,7 +15,7 @@ use test_servers::{Process, require, stdout_of, strings, wait_until};
 /// Timeout for something that should happen immediately.
 const SOON: Duration = Duration::from_secs(20);
 
-/// Two pods on a node, connected.
+/// A fake node with a running node agent, on which a test starts fake pods.
 struct Node {
     directory: TempDir,
     agent: Option<Process>,
@@ -24,7 +24,7 @@ struct Node {
     run: String,
 }
 
-/// A container's only process.
+/// A fake pod, which consists of a single process.
 struct Pod {
     process: Process,
     pid: i32,
@@ -235,7 +235,8 @@ fn disturbed(node: &Node) -> (Pod, Pod) {
     (a, second)
 }
 
-/// Faults that are already healed must report `NotInEffect`, so that they are not assumed to have lasted.
+/// Asserts that both faults are healed. Healing them again must return `NotInEffect`, so that the caller does not
+/// assume that the faults lasted until then.
 fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
     await_state(second.pid, 'S');
     await_no_rules(a);

@@ -65,11 +65,11 @@ fn thawed_primary_loses_no_confirmed_write() {
 fn view_reports_links_and_writable_slots() {
     require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
-    // Otherwise a replica may take over before the last view is read.
+    // Disable failover, since a replica could otherwise take over before the last view is read.
     for node in 0..6 {
         assert_eq!(cluster.cli(node, &["CONFIG", "SET", "cluster-replica-no-failover", "yes"]).trim(), "OK");
     }
-    // On a busy machine, nodes suspect each other for a moment.
+    // Retry, since on a busy machine the nodes may briefly suspect each other of having failed.
     wait_until("all nodes are healthy", Duration::from_secs(20), || {
         let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
         let nodes = view["nodes"].as_array().unwrap();

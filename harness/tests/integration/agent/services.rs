@@ -1,4 +1,4 @@
-//! Clients of Services that speak the protocols of stores.
+//! Tests the `services` client, which sends requests to Services, against Redis, Sentinel and NATS servers.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ fn plain_stores_respond_while_running() {
         {"name": "redis", "url": format!("redis://127.0.0.1:{}", redis.port)},
         {"name": "nats", "url": nats_url.replace("localhost", "127.0.0.1")},
     ]);
-    // Every request to NATS must succeed, also on a busy machine.
+    // The timeout is long because every request to NATS must succeed, even on a busy machine.
     let settings = json!({"services": services, "pause_ms": 20, "op_timeout_ms": 10_000});
     let client = AGENT.client("services", &[], settings);
     client.await_ok(50, SOON);

@@ -1,4 +1,4 @@
-//! The small tools of the agent, such as its subset of `nats`, against real servers.
+//! Tests the agent's small tools, such as its subset of the `nats` CLI, against real servers.
 
 use std::path::Path;
 use std::process::Output;
@@ -9,7 +9,7 @@ use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
 use test_servers::{Process, free_port, require, strings, wait_until};
 
-/// `agent nats ARGS…` as a backup script calls it.
+/// Runs `agent nats ARGS…` in the way that a backup script would.
 fn nats(servers: &Nats, args: &[&str]) -> Output {
     AGENT.command(&["nats"]).args(servers.options()).args(args).output().unwrap()
 }

@@ -10,8 +10,9 @@ const OUTSIDE: &str = "outside of the repository";
 const FLUX: &str = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {name: app},
     spec: {path: ./app, sourceRef: {kind: GitRepository, name: flux-system}}}";
 
-/// A kustomization that copies the content of `file` into the name of a ConfigMap that its pod needs, so that `lint`
-/// prints it. The generator is hidden behind a YAML merge key, which overrides the empty list only in kustomize.
+/// A kustomization that tries to leak `file`. It uses the file's content as the name of a missing ConfigMap, which
+/// `lint` then prints. The generator that reads the file is hidden behind a YAML merge key, which overrides the empty
+/// list only in kustomize's parser.
 fn printing(file: &str) -> String {
     format!(
         "resources: [pod.yaml]
@@ -23,8 +24,8 @@ configMapGenerator: []
     )
 }
 
-/// A Helm template that uses the content of `file` as the name of a ConfigMap that its pod needs, so that `lint` prints
-/// it.
+/// A Helm template that tries to leak `file`. It uses the file's content as the name of a missing ConfigMap, which
+/// `lint` then prints.
 fn template_printing(file: &str) -> String {
     pod(&format!("'{{{{ .Files.Get \"{file}\" | default \"nothing\" }}}}'"))
 }
@@ -160,7 +161,8 @@ fn git_takes_no_committed_directory_for_a_repository() {
     live_test::require_program("git");
     let checkout =
         Checkout::new(&[("deploy/web.yaml", crate::manifests::WEB), ("deploy/.gitattributes", "* filter=evil")]);
-    // A repository in `deploy` whose filter runs when git compares a file.
+    // Turns `deploy` into a git repository without a `.git` directory, as an attacker could commit it. Its filter runs
+    // a command when git compares a file.
     let script = "rm -r .git; git init -q; cd deploy; git init -q; git add .
         git -c user.name=a -c user.email=a@example.com commit -q --no-gpg-sign -m a
         git config core.worktree .; git config filter.evil.clean 'touch ../../outside/new; cat'

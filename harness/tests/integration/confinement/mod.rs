@@ -10,7 +10,8 @@ use nix::libc;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 use std::process::Command;
 
-/// The content of every file that must not be read. It is a valid name of an object.
+/// The content of every file that must not be read. It is also a valid Kubernetes object name, so a leak can show up as
+/// a name in the output.
 const CANARY: &str = "canary-7f3a";
 
 /// A pod that needs a missing ConfigMap, whose name `lint` prints.
@@ -19,7 +20,8 @@ fn pod(name: &str) -> String {
     format!("{{apiVersion: v1, kind: Pod, metadata: {{name: web}}, spec: {{containers: [{container}]}}}}")
 }
 
-/// The checkout `shop` with canaries in its `.git` and in `outside`, which is beside it.
+/// A checkout named `shop`. Files with the canary text are in its `.git` directory, and in the sibling directory
+/// `outside`.
 struct Checkout(Place);
 
 impl Checkout {
@@ -66,7 +68,7 @@ impl Checkout {
         let filter =
             SeccompFilter::new(rules, SeccompAction::Allow, missing, std::env::consts::ARCH.try_into().unwrap());
         let filter = BpfProgram::try_from(filter.unwrap()).unwrap();
-        // The filter holds for one thread and its children.
+        // A seccomp filter applies only to the calling thread and its children, so use a separate thread.
         let filtered = || {
             seccompiler::apply_filter(&filter).unwrap();
             self.output(line)

@@ -1,4 +1,5 @@
-//! The contract with all of its sections: its validation, and the schema and reference page that are generated from it.
+//! Tests the validation of contracts, and the JSON schema and reference page that are generated from the contract's
+//! types.
 
 mod reference;
 mod schema;

@@ -15,19 +15,19 @@ use std::fmt::Write as _;
 /// The beginning of the page. Its YAML block is the smallest contract.
 const INTRODUCTION: &str = "harness/tests/integration/contract/introduction.md";
 
-/// A contract with the keys that no bundled contract has.
+/// An example contract that covers the keys that the bundled contracts do not use.
 const EXAMPLE: &str = "harness/tests/integration/contract/example.yaml";
 
 const TEST_INTRODUCTION: &str = "harness/tests/integration/contract/experiment-introduction.md";
 const EXAMPLE_TEST: &str = "harness/tests/integration/contract/example-test.yaml";
 
-/// The most characters of a value that is written on one line.
+/// The maximum length of a value that is written on one line.
 const WIDTH: usize = 90;
 
 /// A key's schema, and a value that a contract gives it.
 type Use<'a> = (&'a Value, &'a Value);
 
-/// A type that has a section of the page.
+/// A type that gets its own section on the reference page.
 struct Section<'a> {
     /// The first path of keys at which the type occurs, such as `workloads.ports`.
     path: String,
@@ -50,7 +50,7 @@ impl<'a> Reference<'a> {
         reference
     }
 
-    /// The type behind references and optional values.
+    /// Follows `$ref`, `allOf` and `anyOf` (used for optional values) to the schema of the underlying type.
     fn resolved(&self, schema: &'a Value) -> &'a Value {
         let referred = schema["$ref"].as_str().and_then(|name| self.root.pointer(name.strip_prefix('#')?));
         let inner = referred.or(schema["allOf"].get(0)).or(schema["anyOf"].get(0));
@@ -80,7 +80,8 @@ impl<'a> Reference<'a> {
             let schema = self.element(key);
             let has_section = schema.get("properties").or(schema.get("oneOf")).is_some();
             if has_section && self.section(schema).is_none() {
-                // The keys of an alternative are listed below it.
+                // A type that is defined inline, such as an enum variant, gets no section. Its keys are listed below
+                // it.
                 if !std::ptr::eq(schema, key) {
                     self.sections.push(Section { path: path.clone(), schema, key });
                 }
@@ -238,7 +239,7 @@ fn text_of(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap()
 }
 
-/// A valid contract as plain data.
+/// Asserts that `text` is a valid contract, and returns it as untyped JSON.
 fn checked(text: &str) -> Value {
     registry::parse("system.yaml", text).unwrap_or_else(|problems| panic!("{problems}"));
     yaml::parse("system.yaml", text).unwrap()

@@ -15,7 +15,7 @@ use schemars::transform::RecursiveTransform;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// The texts of the bundled contracts, by the names of their systems.
+/// The texts of the bundled contracts, sorted by system name.
 pub(super) fn bundled() -> Vec<String> {
     let directories = std::fs::read_dir(root().join("scenarios/systems")).unwrap();
     let mut files: Vec<PathBuf> = directories.map(|directory| directory.unwrap().path().join("system.yaml")).collect();
@@ -39,13 +39,14 @@ pub(super) fn schema() -> Value {
     root
 }
 
-/// The schema of one document of a test.
+/// The schema of one YAML document in an experiment file.
 pub(super) fn test_schema() -> Value {
     let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
     settings.into_generator().into_root_schema_for::<Schedule>().to_value()
 }
 
-/// Removes what is specific to Rust from one part of the schema, and allows the scalars that YAML reads as text.
+/// Adapts one node of the schema for editors. Removes Rust-specific details, and allows unquoted numbers and booleans
+/// where the contract's parser accepts them as strings.
 fn for_editors(schema: &mut Schema) {
     let Some(schema) = schema.as_object_mut() else { return };
     schema.shift_remove("format");

@@ -4,7 +4,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// On a line of its own this mark skips lines. Within a line it skips text.
+/// Marks omitted output in a page. On a line of its own, it matches any number of lines. Within a line, it matches any
+/// text.
 const ELLIPSIS: &str = "…";
 
 /// The parts of the output that differ from run to run.

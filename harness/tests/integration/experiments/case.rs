@@ -46,7 +46,8 @@ impl Case {
         self.found.contract.for_overlay(self.overlay.as_deref()).expect("the contract has the overlay")
     }
 
-    /// Installs the program that renders the system if it is missing, and returns the system with its model.
+    /// Installs kustomize if it is missing, and returns the system together with the model that is derived from its
+    /// manifests.
     pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
         machine::require_kustomize().await;
         let overlay = self.overlay_contract().overlay_name.to_owned();
