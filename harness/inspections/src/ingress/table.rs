@@ -153,10 +153,14 @@ impl Route {
         format!("http://{host}{path}")
     }
 
-    /// The path up to the first regex metacharacter.
+    /// The path up to its first wildcard or regex operator: `/api/` for `/api/.*`. A dot by itself is an ordinary
+    /// character, as in `/favicon.ico`.
     pub fn plain_path(&self) -> &str {
-        let plain = self.path.find(|c: char| "(.*+?[\\^$|".contains(c)).unwrap_or(self.path.len());
-        &self.path[..plain]
+        let operator = self.path.find(|character| "(*?[\\^$|".contains(character));
+        match operator.into_iter().chain(self.path.find(".+")).min() {
+            Some(start) => self.path[..start].trim_end_matches('.'),
+            None => &self.path,
+        }
     }
 }
 
@@ -201,6 +205,21 @@ pub(super) mod tests {
         objects[0]["spec"] = json!({"type": "ExternalName", "externalName": "shop.example", "ports": [{"port": 80}]});
         assert!(super::routes(&objects)[0].leads_out);
         assert_eq!(routes[0].annotations, [("use-regex".to_owned(), "true".to_owned())].into());
+    }
+
+    #[test]
+    fn a_path_is_shortened_only_where_a_pattern_begins() {
+        for (written, plain) in [
+            ("/favicon.ico", "/favicon.ico"),
+            ("/c++", "/c++"),
+            ("/v1.0/(.*)", "/v1.0/"),
+            ("/api/.*", "/api/"),
+            ("/api/.+", "/api/"),
+            ("/*", "/"),
+        ] {
+            let routes = routes(&shop(&Value::Null, &json!([path(written, "ImplementationSpecific", "web")])));
+            assert_eq!(routes[0].plain_path(), plain, "{written}");
+        }
     }
 
     #[test]
