@@ -231,7 +231,7 @@ mod tests {
     #[test]
     fn each_scenario_gets_the_least_effort_that_it_needs() {
         let found = systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap();
-        for (name, expected_duration) in [
+        for (name, expected) in [
             ("deployment.conformance", Some(Effort::Manifests)),
             ("deployment.manifests", Some(Effort::Manifests)),
             ("deployment.ready", Some(Effort::Cluster)),
@@ -240,17 +240,15 @@ mod tests {
             ("release.upgrade", None),
         ] {
             let scenario = registry::all().into_iter().find(|scenario| scenario.info().name == name);
-            assert_eq!(effort(scenario.unwrap(), found.contract.for_overlay(None)), expected_duration, "{name}");
+            assert_eq!(effort(scenario.unwrap(), found.contract.for_overlay(None)), expected, "{name}");
         }
     }
 
     #[test]
     fn mutants_are_chosen_by_a_part_of_their_name() {
         let only = |filters: &[&str]| filters.iter().map(|filter| (*filter).to_owned()).collect::<Vec<String>>();
-        for (filters, expected_duration) in
-            [(&[][..], true), (&["b/two"], true), (&["one", "a.b"], true), (&["one"], false)]
-        {
-            assert_eq!(is_chosen("a.b/two", &only(filters)), expected_duration, "{filters:?}");
+        for (filters, expected) in [(&[][..], true), (&["b/two"], true), (&["one", "a.b"], true), (&["one"], false)] {
+            assert_eq!(is_chosen("a.b/two", &only(filters)), expected, "{filters:?}");
         }
     }
 }
