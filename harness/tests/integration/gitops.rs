@@ -18,7 +18,7 @@ fn flux(name: &str, spec: &str) -> String {
     object("kustomize.toolkit.fluxcd.io", "Kustomization", name, &format!("{OWN}, {spec}"))
 }
 
-/// A repository without `.git` in the directory `shop`, whose cluster has these objects.
+/// Creates a repository in the directory `shop`, without `.git`. `cluster` is the content of `shop/cluster/all.yaml`.
 fn repository(cluster: &str) -> Place {
     Place::with_files(&[
         ("private/web.yaml", WEB),

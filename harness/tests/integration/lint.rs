@@ -11,7 +11,7 @@ fn needing(names: &[&str]) -> String {
     WEB.replace("image:", &format!("envFrom: [{}], image:", sources.join(", ")))
 }
 
-/// A Kustomization of Flux for each of these directories.
+/// Returns a Flux Kustomization for each of these directories.
 fn flux(directories: &[&str]) -> String {
     let declaration = |name: &&str| {
         format!(

@@ -1,4 +1,4 @@
-//! What `lint`, `init` and `deployment.manifests` make of manifests, without a cluster.
+//! Tests how `lint`, `init` and the scenario `deployment.manifests` handle manifests, without a cluster.
 
 use crate::support::Place;
 

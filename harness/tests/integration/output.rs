@@ -1,9 +1,9 @@
-//! Results for programs: `--output json`, `--junit`, and the reports of a run that `--timeout` has stopped.
+//! Tests machine-readable results: `--output json`, `--junit`, and the reports of a run that `--timeout` has stopped.
 
 use crate::support::{Place, host};
 use serde_json::Value;
 
-/// A scenario that needs no cluster, on a mutant that fails it.
+/// A run that fails without needing a cluster: its scenario checks manifests that have a planted defect.
 const FAILING_RUN: &str =
     "run guestbook --only deployment.conformance --mutant deployment.conformance/address-of-the-wrong-service";
 

@@ -11,7 +11,7 @@ use test_servers::stdout_of;
 /// The scenarios that find the defects, and one scenario that stops a node.
 const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
 
-/// An image of the example, which is removed when this is dropped.
+/// A Docker image of the example service. The image is removed on drop.
 struct Image(String);
 
 impl Image {
@@ -80,7 +80,7 @@ fn the_correct_service_passes() {
     assert_eq!(code, 0, "{stdout}{stderr}");
 }
 
-/// They run alone, since Docker's builds change the network of the machine, which other tests watch.
+/// These tests run alone, because Docker builds change the host's network, and other tests assert that it is unchanged.
 pub fn tests() -> Vec<Test> {
     let entries = std::fs::read_dir(in_harness("tests/programs/defects")).expect("the directory is there");
     let mut patches: Vec<PathBuf> = entries.map(|entry| entry.expect("the directory is readable").path()).collect();

@@ -1,5 +1,5 @@
-//! Rechecking a run's histories: an untouched directory gives the same results, a planted violation is found, and an
-//! unreadable file is invalid input that does not stop the other checks.
+//! Tests `gauntlet check`, which checks the saved histories of a run again. An untouched directory gives the same
+//! results, and a planted violation is found. An unreadable file is invalid input, but does not stop the other checks.
 
 use crate::support::{Ended, Place};
 use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
@@ -15,7 +15,8 @@ use std::path::{Path, PathBuf};
 
 const SCENARIO: &str = "redis.failover";
 
-/// Forty writes, half of them also acknowledged by a replica, and the final dump, which lacks the value of `missing`.
+/// A history of forty writes, half of which a replica also acknowledged. It ends with a read of all keys, in which the
+/// value of write number `missing` is absent.
 fn entries(missing: Option<u64>) -> Vec<Entry> {
     let client = || "c".to_owned();
     let at = |us| Stamp { mono_us: us, wall_us: us };

@@ -1,11 +1,13 @@
-//! Options of charts, charts in kustomizations, remote sources, and tools that are not started.
+//! Tests rendering: Helm chart options, charts in kustomizations, remote sources, and input for tools that Gauntlet
+//! does not run, such as Helmfile.
 
 use crate::manifests::{WEB, ends};
 use crate::support::Place;
 
 const API: &str = "--api-versions a.example/v1";
 
-/// A checkout with a chart that needs an API and the release name `live`, and an overlay on this base.
+/// Creates a Git checkout with a chart, a base and an overlay. The chart renders only with the API `a.example/v1` and
+/// the release name `live`. `base` is the content of the base's `kustomization.yaml`.
 fn with_chart(base: &str) -> Place {
     let guards = r#"{{ if not (.Capabilities.APIVersions.Has "a.example/v1") }}{{ fail "no API" }}{{ end }}
 {{ if not (.Capabilities.APIVersions.Has "policy/v1/PodDisruptionBudget") }}{{ fail "no kind" }}{{ end }}
@@ -35,7 +37,7 @@ fn a_chart_sees_its_release_name_and_the_given_apis() {
 const IDLE: &str = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, \
     spec: {containers: [{name: idle, image: busybox, command: [sleep, 1h]}]}}";
 
-/// A place with the chart `shop`, which has this template.
+/// Creates a test directory with the chart `shop`, which has this template.
 fn with_template(template: &str) -> Place {
     Place::with_files(&[
         ("shop/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),

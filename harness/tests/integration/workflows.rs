@@ -1,4 +1,4 @@
-//! Tests of the GitHub action. Its shell steps run with a fake program, and install a release from a local server.
+//! Tests the GitHub action. Its shell steps run against a fake `gauntlet`, and download releases from a local server.
 
 use crate::support::{Ended, Place, assert_says, ended, root};
 use gauntlet_core::yaml;
@@ -21,8 +21,8 @@ fn parsed(file: &str) -> Value {
 /// A directory in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
 fn runner() -> Place {
     let place = Place::new();
-    // A child process writes these files. A file that this process has had open for writing may still be busy when it
-    // is executed.
+    // Write the script from a child process. If this process wrote it, a concurrent fork could inherit the open file,
+    // and executing the script would fail with "Text file busy".
     let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
         printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
     shell(&place, script);
@@ -148,7 +148,7 @@ fn serve(directory: PathBuf) -> String {
     url
 }
 
-/// Moves the fake program into the files of a release, which are named as `packaging/release` names them.
+/// A script that packs the fake `gauntlet` into release archives, with the file names that `packaging/release` uses.
 const RELEASE: &str = r#"mkdir -p "$release"
     for archive in gauntlet-linux-amd64.tar.gz gauntlet-linux-arm64.tar.gz; do
       tar --create --gzip --file "$release/$archive" --directory gauntlet/bin gauntlet

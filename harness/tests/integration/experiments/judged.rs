@@ -16,7 +16,7 @@ pub struct Judged {
 }
 
 impl Judged {
-    /// Fails with the whole result unless the expectation `is_met`.
+    /// Fails unless `is_met` is true. The error shows `expectation` and the scenario's whole result.
     pub fn expect(&self, is_met: bool, expectation: &str) -> Result<(), Failed> {
         if is_met { Ok(()) } else { Err(format!("expected {expectation}, got {self}").into()) }
     }
@@ -25,7 +25,7 @@ impl Judged {
         self.expect(matches!(self.verdict, Verdict::Passed(_)), "a pass")
     }
 
-    /// Expects a failure by the check that the mutant names.
+    /// Expects that the scenario failed, and that the check which should detect this mutant is among the failed checks.
     pub fn expect_detection(&self, mutant: &Mutant) -> Result<(), Failed> {
         let mut failed = self.observations.checks.iter().filter(|result| result.is_failed());
         let is_detected = self.verdict == Verdict::Failed && failed.any(|result| mutant.is_noticed_by(&result.check));

@@ -1,5 +1,5 @@
-//! One real kind cluster for all tests of `kind/experiments`, which runs them one at a time. Each run removes what it
-//! has deployed. The cluster itself ends with that script's Docker daemon.
+//! A provider that shares one real kind cluster among the tests that the script `kind/experiments` runs one at a time.
+//! Each run removes what it has deployed. The cluster is gone once the script stops its Docker daemon.
 
 use async_trait::async_trait;
 use gauntlet_cluster::provider::ClusterSpec;
@@ -28,7 +28,7 @@ pub fn images() -> Option<PathBuf> {
     std::env::var_os("GAUNTLET_TEST_KIND_IMAGES").map(PathBuf::from)
 }
 
-/// Whether the node image was built with a program for NetworkPolicies.
+/// Whether the node image includes kube-router, which enforces NetworkPolicies.
 pub fn enforces_policies() -> bool {
     images().is_some_and(|directory| directory.join("added/kube-router").exists())
 }
@@ -80,7 +80,7 @@ impl Provider for SharedKind {
     }
 }
 
-/// A backend that empties its cluster in place of deleting it.
+/// A backend whose shutdown removes the run's objects and keeps the cluster.
 struct Emptied {
     real: Box<dyn ClusterBackend>,
     run: String,

@@ -1,5 +1,5 @@
-//! The deployment guides of Gorax and KOSMOS contain NetworkPolicies. Tests that these policies block the connections
-//! that the findings of each system name, and no others.
+//! The deployment guides of two bundled systems, Gorax and KOSMOS, contain faulty NetworkPolicies. Tests that these
+//! policies block exactly the connections that are documented in each system's findings.
 
 use super::case::Case;
 use super::run::run;

@@ -23,7 +23,7 @@ pub fn run(case: &Case, scenario: &str, provider: impl Provider + 'static) -> Re
     let found = registry::all().into_iter().find(|known| known.info().name == scenario);
     let scenario = found.ok_or_else(|| format!("there is no scenario {scenario}"))?;
     let runtime = tokio::runtime::Runtime::new()?;
-    // Only embedded clusters run this machine's programs.
+    // Pods of an embedded cluster run programs from this machine, so only that case needs them installed.
     let system = match provider.pulls_images() {
         true => runtime.block_on(case.modelled_system(false))?,
         false => runtime.block_on(Box::pin(case.prepare(scenario)))?,
@@ -36,7 +36,7 @@ pub fn run(case: &Case, scenario: &str, provider: impl Provider + 'static) -> Re
     receiver.try_recv().map_err(|_| format!("the scenario did not run: see {}", report.display()).into())
 }
 
-/// Passes on the result of each scenario.
+/// An event consumer that sends the result of each scenario to the test.
 struct Collector {
     report: PathBuf,
     sender: mpsc::Sender<Judged>,
@@ -96,7 +96,7 @@ fn options(
     })
 }
 
-/// Unique among runs of this process and of others.
+/// Returns a run id that differs from those of other runs, in this process and in other processes.
 fn run_id() -> RunId {
     static COUNT: std::sync::atomic::AtomicU16 = std::sync::atomic::AtomicU16::new(0);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();

@@ -1,6 +1,6 @@
-//! The five main experiments on the small systems of `scenarios/tests/deployments`. Each passes on the healthy
-//! deployment, and fails on a mutant that only the experiment shows to be broken. `kind/experiments` runs the same
-//! tests on kind.
+//! Runs the five main experiments on the small systems in `scenarios/tests/deployments`. Each experiment must pass on
+//! the healthy deployment and fail on a mutant: a copy with a planted defect that only the experiment reveals. The
+//! script `kind/experiments` runs the same tests on kind.
 
 use super::case::Case;
 use super::judged::Judged;
@@ -18,7 +18,8 @@ struct Experiment {
     scenario: &'static str,
     system: &'static str,
     overlay: &'static str,
-    /// Checks that must hold on the healthy deployment: a scenario that left them out would still pass.
+    /// Checks that must pass on the healthy deployment. The test asserts each one, because the scenario would also pass
+    /// if it never ran them.
     checks: &'static [&'static str],
     mutant: &'static str,
 }

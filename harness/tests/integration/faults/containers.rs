@@ -1,4 +1,4 @@
-//! Stress and clock skew in a container with limits, also across its restarts.
+//! Tests CPU stress, memory stress and clock skew in a container with resource limits, also across container restarts.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
 use gauntlet_chaos::crash::{CrashContainer, status_of};

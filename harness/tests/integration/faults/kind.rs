@@ -1,5 +1,5 @@
-//! Tests the kind provider's node faults without Docker: a fake `docker` does to the embedded cluster's nodes what
-//! Docker would do to kind's.
+//! Tests the kind provider's node faults without Docker. A fake `docker` program stops, pauses and disconnects the
+//! nodes of an embedded cluster, as Docker would the nodes of a kind cluster.
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
 use gauntlet_chaos::fault::{Fault, FaultContext};
@@ -75,7 +75,8 @@ async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault) -
     check(reaches(fault_context, "client", "a").await?, format!("{name}: the pod does not answer again"))
 }
 
-/// Docker rejects a repeated operation, which healing must tolerate after a process died halfway.
+/// Docker rejects a repeated operation, such as pausing a paused node. Healing must tolerate that, because an earlier
+/// process may have died with the work half done.
 async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let cluster = &fault_context.cluster;
     let outage = inject(fault_context, NodeOutage::stop(NODE)).await.map_err(text)?;
@@ -138,7 +139,7 @@ async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machi
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
     check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
-    // The node is healthy again, so the next proof has a baseline.
+    // Check that the node is healthy again: a freeze can only be proven on a node that answered beforehand.
     let last = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
     let answered = matches!(last.effect(), Proof::Shown(_));
     last.heal().await.map_err(text)?;

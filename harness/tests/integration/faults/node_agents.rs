@@ -45,7 +45,8 @@ async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Ou
     shown(&crashed.heal().await.map_err(text)?)
 }
 
-/// Simulates an expired lease: the initial proof does not show how long a fault lasted.
+/// Removes a network partition early, as a node agent does when the fault's lease expires. Healing must then report an
+/// error, because the proof taken at injection does not show how long the fault lasted.
 async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
     let pod = |name: &str| Party::pod("default", name);
     let fault = NetworkPartition::between(vec![pod("a")], vec![pod("b")]);

@@ -1,4 +1,4 @@
-//! Pauses and crashes, also when another fault takes their pod or its node away.
+//! Tests process pauses and container crashes, also while another fault kills their pod or stops their node.
 
 use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
 use gauntlet_chaos::crash::CrashContainer;

@@ -23,7 +23,7 @@ pub type Outcome = Result<(), Failed>;
 /// Timeout for operations that are quick on an idle machine.
 pub const DEADLINE: Duration = Duration::from_secs(60);
 
-/// A test with a cluster of its own, which is named by the first word of `name`.
+/// Creates a test that gets its own cluster. The cluster's id is the first word of `name`.
 pub fn cluster_test(
     module: &str,
     name: &'static str,
@@ -38,7 +38,7 @@ pub fn cluster_test(
 
 async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(&FaultContext) -> Outcome) -> Outcome {
     let directory = tempfile::tempdir()?;
-    // Agents on nodes look for the processes of pods on the machine.
+    // Node agents need `host_access`, because they look up the pods' processes on the host.
     let provider =
         Embedded { state_dir: directory.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
     let id = name.split('_').next().unwrap_or(name);

@@ -35,7 +35,8 @@ pub async fn a_partition_is_proven_and_healed(fault_context: &FaultContext) -> O
     check(reaches(fault_context, "a", "b").await?, "a does not reach b again")
 }
 
-/// A second partition of a path that is already partitioned: without a response beforehand, a timeout proves nothing.
+/// Partitions a path that is already partitioned. The second fault must get no proof of its effect, because a timeout
+/// proves nothing if the path did not answer beforehand.
 async fn a_partition_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     let one_way = TrafficFault {

@@ -17,8 +17,8 @@ use serde_json::{Value, json};
 const RUN: &str = "test";
 const NAMESPACE: &str = "backups";
 
-/// An interrupted command leaves a pod that holds the volume on one node. Healing must still work, although its pod
-/// starts on the other node.
+/// Simulates an interrupted command, which leaves behind a pod that holds the volume on one node. Healing must still
+/// work, although the pod that repairs the file is scheduled on the other node.
 async fn abandoned(fault_context: &FaultContext) -> Outcome {
     let access = fault_context.cluster.access();
     own_pods::create(access, RUN, objects(), Namespaces::OfRun, DEADLINE, &Quiet).await.map_err(text)?;

@@ -11,7 +11,7 @@ use std::time::Instant;
 fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
-    // The cluster has fewer nodes than are asked for, though `kind create` has succeeded.
+    // `kind create` succeeds, but the cluster has fewer nodes than the run asks for.
     let mut run = machine.run_command(&["--nodes", "9", "--verbose"], &[]);
     let log = machine.place.path("log");
     let mut run = run.stdout(Stdio::null()).stderr(File::create(&log).unwrap()).spawn().expect("the program starts");
@@ -53,7 +53,7 @@ fn an_interrupt_cancels_kind_create_at_once() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
-    // Signal only the run; on a terminal kind would receive it too.
+    // Send SIGINT only to Gauntlet. With Ctrl-C in a terminal, kind would receive the signal too.
     support::signal(&run, Signal::SIGINT);
     let began = Instant::now();
     assert_eq!(run.wait().expect("the run ends").code(), Some(130));

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use test_servers::stdout_of;
 
-/// Timeout for a call to be recorded.
+/// How long a test waits for something to happen, such as a call of a fake program.
 pub const SHOWS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct Machine {
@@ -28,13 +28,13 @@ impl Machine {
         Self { place, kubeconfig: kubeconfig.to_owned() }
     }
 
-    /// Adds an image to the fake engine.
+    /// Adds an image to the fake Docker engine.
     pub fn has_image(&self, name: &str) {
         let file = name.replace(['/', ':'], "_");
         std::fs::write(self.place.path("fake/images").join(file), "").unwrap();
     }
 
-    /// Adds a cluster's nodes to the fake engine.
+    /// Adds a cluster's nodes to the fake Docker engine.
     pub fn has_cluster(&self, name: &str) {
         std::fs::write(self.place.path("fake/clusters").join(name), "").unwrap();
     }
@@ -104,7 +104,7 @@ impl Machine {
         text.lines().map(str::to_owned).collect()
     }
 
-    /// Whether such a call was made.
+    /// Whether a fake program was called with a command line that starts with `beginning`.
     pub fn was_called(&self, beginning: &str) -> bool {
         self.calls().iter().any(|call| call.starts_with(beginning))
     }
@@ -157,8 +157,8 @@ impl Machine {
 /// A kubeconfig path that does not exist.
 pub const NOWHERE: &str = "/nonexistent/kubeconfig";
 
-/// A system that starts quickly. It declares a Redis cluster, so that the scenario runs if the cluster has the
-/// capability.
+/// The contract of a system that starts quickly. It declares a Redis cluster, so that `redis.failover` runs on any
+/// Kubernetes cluster that can crash containers.
 const SYSTEM: &str = "
 name: small
 title: A small system

@@ -39,7 +39,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     cleaned.assert_stderr(3, &[&format!("{leading} is paused"), &format!("`docker unpause {leading}`")]);
     machine.docker(&format!("unpause {leading}"));
 
-    // The kubeconfig can also be fetched from kind.
+    // Delete the saved kubeconfig, so that `clean` has to fetch it from kind.
     std::fs::remove_file(machine.place.path("state/kind").join(&id).join("kubeconfig")).expect("it was there");
 
     // A fault that cannot be healed stays in the journal, and the others are healed.

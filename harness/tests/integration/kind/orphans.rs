@@ -1,4 +1,4 @@
-//! Clusters that exist in Docker but are not recorded.
+//! Tests `gauntlet clean` on kind clusters that exist in Docker but have no record in Gauntlet's state directory.
 
 use super::machine::{Machine, NOWHERE};
 use gauntlet_chaos::drain::NodeDrained;
@@ -23,7 +23,7 @@ fn clusters_without_a_record_are_deleted_only_with_yes() {
     let cleaned = machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]);
     assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
     assert!(!machine.lists_cluster(&strange), "{:?}", machine.calls());
-    // No run created this cluster.
+    // This cluster is kept, because its name does not have the form that a run gives its clusters.
     assert!(machine.lists_cluster(mine), "{:?}", machine.calls());
     assert_eq!(machine.gauntlet(&["clean", "--cluster", "kind"]).stdout, "nothing to clean\n");
 }

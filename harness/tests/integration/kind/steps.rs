@@ -91,7 +91,7 @@ fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
 fn image_load_failures_are_reported_and_nothing_is_left() {
     let cluster = Elsewhere::start();
     for (step, of) in [
-        // The user's archives, which are loaded first, and those exported from the engine.
+        // Loading can fail for the user's archives, which are loaded first, or for images exported from Docker.
         ("kind load image-archive more.tar", ""),
         ("kind load image-archive /", "cannot load gauntlet.invalid/gauntlet/agent:"),
         ("docker image save", "cannot load gauntlet.invalid/gauntlet/agent:"),

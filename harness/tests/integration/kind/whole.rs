@@ -1,4 +1,4 @@
-//! Tests runs on the kind provider that reach their end.
+//! Tests complete runs on the kind provider.
 
 use super::machine::Machine;
 use crate::support::assert_says;
@@ -11,8 +11,8 @@ fn a_whole_run_creates_loads_and_deletes() {
     let archive = machine.place.path("more.tar");
     std::fs::write(&archive, "more").unwrap();
     let archive = archive.display().to_string();
-    // The deployment is not a Redis cluster, so the scenario cannot begin. Everything is still brought up first,
-    // including the node agents, without which it would be skipped.
+    // The deployment is not a Redis cluster, so the scenario cannot begin. The run still sets up everything first. That
+    // includes the node agents, because the scenario would be skipped without them.
     let ended = machine.run(&["--kubernetes", "1.35", "--image-archive", &archive], &[]);
     ended.assert_stdout(3, &["its status could not be read"]);
     let reached = "-worker (ingress-ready=true) is reached at http://127.0.0.1:32768 and https://127.0.0.1:32769";

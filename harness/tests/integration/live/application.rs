@@ -1,4 +1,4 @@
-//! An experiment on a store also judges the application that uses it.
+//! Tests that an experiment on a data store also checks the application that uses the store.
 
 use super::drains::{assert_run, jetstream};
 

@@ -25,7 +25,7 @@ const TRACKING: [&str; 8] = [
 const OF_CLUSTER: [&str; 7] =
     ["status", "uid", "resourceVersion", "generation", "creationTimestamp", "clusterIP", "clusterIPs"];
 
-/// Kinds that only Kubernetes writes here.
+/// Kinds that are not compared, because in this test only Kubernetes itself creates such objects.
 const DERIVED: [&str; 3] = ["Endpoints", "Event", "PodMetrics"];
 
 /// Each field of each object, as `Kind namespace/name/path = value`.
@@ -65,14 +65,14 @@ fn fields(objects: &[Value]) -> Fields {
     fields
 }
 
-/// Runs kubectl on the cluster that a run has left in a place.
+/// Runs kubectl on the cluster that a run with `--keep` has left in the test's directory.
 fn kubectl(place: &Place, arguments: &[&str]) -> String {
     let clusters = std::fs::read_dir(place.path("state/clusters")).unwrap();
     let kubeconfig = clusters.map(|entry| entry.unwrap().path().join("kubeconfig")).find(|file| file.exists()).unwrap();
     stdout_of(Command::new(releases::kubectl()).arg("--kubeconfig").arg(kubeconfig).args(arguments))
 }
 
-/// All namespaces and their objects after a run that disturbs nothing.
+/// Deploys with a smoke test, which injects no faults. Returns the fields of the deployed namespaces and objects.
 fn deployed(place: &Place, run: &[&str]) -> Fields {
     let _retained = Retained(place);
     let ended = place.gauntlet(&[run, &["--smoke", "--skip", "manifests", "--keep"]].concat());
@@ -110,7 +110,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     copy_directory(&example.join("repository"), &checkout.path(""));
     let resolved = deployed(&checkout, &["run", ".", "--app", "shop"]);
 
-    // Here the repository is only in the image of the Git server.
+    // For the run with Argo CD, the repository exists only inside the image of the Git server.
     let place = Place::new();
     assert!(Command::new(example.join("build-image")).arg(place.path("argocd.tar")).status().unwrap().success());
     std::fs::copy(example.join("argocd.yaml"), place.path("argocd.yaml")).unwrap();
@@ -127,7 +127,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     let says = ["also tested: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
     let ended = place.gauntlet(&run);
     assert_says(&ended, 0, &says);
-    // The faults of a row may continue on further lines, which are indented more.
+    // Find the row of `live-web` in the summary table. Its list of faults may wrap onto lines with a deeper indent.
     let (_, rest) = ended.stdout.rsplit_once("\n  live-web ").unwrap_or_default();
     let lines = rest.lines().enumerate().take_while(|(index, line)| *index == 0 || line.starts_with("   "));
     let row: String = lines.map(|(_, line)| line).collect();

@@ -5,8 +5,8 @@ use crate::support::Place;
 use gauntlet_core::event::{Event, Record};
 use serde_json::json;
 
-/// A shop without an autoscaler or a certificate. Its policy closes one port,
-/// and its rate limit exempts all clients.
+/// Manifests of a shop without an autoscaler or a certificate. Its NetworkPolicy blocks port 9000, and the rate limit
+/// of its Ingress exempts all clients.
 const SHOP: &str = "
 apiVersion: apps/v1
 kind: Deployment

@@ -21,7 +21,7 @@ fn server(name: &str, image: &str, port: u16, script: &str) -> String {
     format!("---\n{set}\n---\n{service}\n")
 }
 
-/// A Redis to which Gauntlet's client cannot write.
+/// A Redis server that refuses writes from Gauntlet's client.
 fn locked() -> String {
     server("locked", "redis:7", 6379, &format!("exec {REDIS} --user default on nopass +@all -@write"))
 }

@@ -1,13 +1,14 @@
-//! Secrets planted wherever a system can leak them (Secret objects, ConfigMaps, environments, command lines,
-//! annotations, logs, plain and encoded) appear neither in the run's files nor in its output. The surrounding text is
-//! kept.
+//! Tests that secrets appear neither in a run's files nor in its output, and that the text around them is kept. The
+//! secrets are planted, plain and encoded, wherever a system can leak them: in Secrets, ConfigMaps, environment
+//! variables, command lines, annotations and logs.
 
 use crate::support::Place;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Strings that no file may contain: the prefix of the planted secrets (plain, in the three base64 alignments, in
-/// double base64 and in hex), and the middle of the long secret (plain and in base64), wherever it is wrapped.
+/// Strings that no file may contain. The first eight are prefixes of the planted secrets: plain, in the three base64
+/// alignments, URL-encoded, in double base64 and in hex. The last two are from the middle of the long secret, plain and
+/// in base64, and match even if that secret is wrapped over several lines.
 const PLANTED: [&str; 10] = [
     "plnt-",
     "plntprivate",

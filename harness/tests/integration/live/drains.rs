@@ -1,4 +1,4 @@
-//! `drain.quorum` without a contract, and the warnings of a spare node.
+//! Tests `drain.quorum` without a contract, and the warnings about what succeeded only because Gauntlet added a node.
 
 use crate::support::{Place, assert_says};
 

@@ -1,5 +1,5 @@
-//! A run on a cluster that exists already and has other users. The embedded Kubernetes is just another cluster here,
-//! reached by a context of its kubeconfig.
+//! Tests runs on an existing cluster that has other users. An embedded cluster plays that role, and Gauntlet reaches it
+//! only through a kubeconfig context.
 
 use crate::support;
 use crate::support::elsewhere::{CLUSTER, Elsewhere};
@@ -84,7 +84,7 @@ fn other_users_do_not_list_running_clusters_as_dead(cluster: &Elsewhere) {
     assert!(listed.stdout.contains("elsewhere") && !listed.stdout.contains("dead  "), "{}", listed.stdout);
 }
 
-/// Has its own ServiceAccount, since the namespace's default one may be created a moment later.
+/// A List with a pod. The pod has its own ServiceAccount, since the namespace's default one may not exist yet.
 const LIST: &str = "apiVersion: v1
 kind: List
 items:
@@ -142,13 +142,14 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     ran.assert_stdout(0, &["1 passed (manifests only), 1 skipped"]);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
     assert!(ran.words().contains(why), "{}", ran.stdout);
-    // Cleanup lists objects of every kind; a kind that may not be listed was not created either.
+    // Ignore requests that were denied during cleanup. Cleanup tries to list every kind, including kinds that this user
+    // may not list and that the run did not create.
     let before = ran.stderr.split("clean up:").next().unwrap_or_default();
     assert!(!before.contains("not allowed"), "something was done that was not listed: {before}");
     assert!(ran.stderr.contains("not allowed"), "forbidden requests are not logged: {}", ran.stderr);
 }
 
-/// One cluster serves all of these in turn, since each leaves no namespace behind.
+/// Runs these tests one after another on one cluster. They can share it, since none leaves a namespace behind.
 fn runs_leave_an_existing_cluster_as_they_found_it() {
     let cluster = Elsewhere::start();
     a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(&cluster);

@@ -1,4 +1,4 @@
-//! The commands of a test stay inside of the run, on a cluster that has other users.
+//! Tests that on a shared cluster, the `run` steps of a user's test cannot change objects outside the run's namespaces.
 
 use crate::support::elsewhere::Elsewhere;
 

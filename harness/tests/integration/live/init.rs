@@ -1,8 +1,9 @@
-//! `gauntlet init`: proposes a contract from manifests. Its promises decide no verdict until they are confirmed.
+//! Tests `gauntlet init`, which proposes a contract from manifests. The proposed promises affect no verdict until the
+//! user confirms them.
 
 use crate::support::{Ended, Place};
 
-/// A shop of two services, of which only the front may reach the store.
+/// A shop with the workloads `front` and `orders`. A NetworkPolicy lets only `front` reach `orders`.
 const SHOP: &str = r#"
 {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
 ---

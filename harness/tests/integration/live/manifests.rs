@@ -1,10 +1,11 @@
-//! A deployment without a contract ends with a verdict, from one command.
+//! Tests that a single command gives a verdict on plain manifests, without a contract.
 
 use crate::support::{self, Ended, Place, assert_says};
 use std::io::Write;
 use std::process::Stdio;
 
-/// A shop with a Secret of its own, and settings that exist or do not.
+/// Manifests of a shop whose pods need the ConfigMap that the argument names. Only the ConfigMap `settings` exists, so
+/// any other name is a defect. The pods also need a Secret that the manifests do not define.
 fn shop(settings: &str) -> String {
     format!(
         "apiVersion: apps/v1
@@ -275,7 +276,7 @@ fn images_of_tools_have_what_scripts_use() {
     assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
 }
 
-/// A job that prints a byte that is not UTF-8 and fails, with these further fields of its container.
+/// A Job that prints a byte that is not valid UTF-8 and then fails. `fields` are added to its container.
 fn failing_job(fields: &str) -> String {
     let command = r#"[sh, -c, "printf 'a\\377b\\n'; echo last words; exit 1"]"#;
     let pod =
@@ -304,7 +305,7 @@ fn scenarios_without_a_cluster_need_no_programs() {
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: 'patroni:3'}]}}";
     std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
     let mut command = place.command(&["run", "pod.yaml", "--only", "deployment.manifests", "--no-install"]);
-    // An API server validates the manifests. The run gets the control plane, and nothing else of this machine.
+    // The run needs an API server to validate the manifests. Give it the control plane's binaries and no other program.
     let programs = place.path("programs");
     std::fs::create_dir(&programs).expect("the directory can be made");
     for (name, path) in support::releases::control_plane() {

@@ -1,4 +1,5 @@
-//! Custom resources with and without their operator, which is that of `docs/operator`, and versions of Kubernetes.
+//! Tests custom resources with and without their operator (the example in `docs/operator`), and runs on several
+//! Kubernetes versions.
 
 use crate::support::{Ended, Place, assert_says, in_harness};
 use gauntlet_cluster::host::{self, apt, programs};

@@ -31,7 +31,7 @@ fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
     let mut command = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     let state = user.home().join("state");
     command.arg("run").args(arguments).env("GAUNTLET_STATE_DIR", &state).env("CI", "1").env("GAUNTLET_PULL", "never");
-    // Bundled systems are unpacked there.
+    // Gauntlet unpacks the bundled systems into the cache directory.
     command.env("XDG_CACHE_HOME", user.home().join("cache"));
     let ended = ended(command.output().expect("the program starts"));
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
@@ -51,7 +51,7 @@ fn an_ordinary_user_gets_a_verdict() {
 fn an_ordinary_user_gets_the_verdicts_of_demanding_scenarios() {
     releases::install_for_ordinary_users();
     let place = Place::new();
-    // Only root can install the system's programs. This run installs them.
+    // Only root can install the programs that Cordum needs, so a first run as root installs them.
     let prepared = place.gauntlet(&["run", "cordum", "--only", "deployment.ready"]);
     assert_eq!(prepared.code, 0, "{}{}", prepared.stdout, prepared.stderr);
     let user = OrdinaryUser::with_home(&place.path("home")).expect("a home");

@@ -16,7 +16,7 @@ fn clients_are_answered_over_every_protocol() {
     // inconclusive.
     let ended = ready("only");
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    // Without an address no request would have been sent.
+    // Gauntlet skips an endpoint that has no address, so the run could pass without sending any request.
     assert!(!ended.words().contains("skipped: the endpoint"), "{}", ended.stdout);
 }
 

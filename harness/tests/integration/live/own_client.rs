@@ -1,4 +1,5 @@
-//! A user's own client: the example of `docs/mongodb`, and shell scripts that break the protocol or store nothing.
+//! Tests clients that users write: the example in `docs/mongodb`, and shell scripts that violate the client protocol or
+//! store nothing.
 
 use crate::support::{Place, assert_says, in_harness};
 use gauntlet_cluster::host::apt;
@@ -6,11 +7,12 @@ use serde_json::json;
 use std::process::Command;
 use std::sync::LazyLock;
 
-/// Keeps each value in a file, and so answers correctly.
+/// A client script that keeps each value in a file, and so answers reads correctly.
 const STORE: &str = r#"case $line in *'"write"'*) field value >"/history/$(field key)"; respond ;;
     *) respond ", \"value\": \"$(cat "/history/$(field key)")\"" ;; esac"#;
 
-/// Runs a shell script for each request, whose number in this process is `$count`.
+/// Runs an experiment whose client executes `script` for each request, and asserts the exit code and the output. In the
+/// script, `$count` is the number of requests that the client process has received.
 fn assert_script(script: &str, code: i32, texts: &[&str]) -> Place {
     live_test::require_root();
     let script = format!(
@@ -33,7 +35,7 @@ fn assert_script(script: &str, code: i32, texts: &[&str]) -> Place {
     place
 }
 
-/// Asserts that `gauntlet check` repeats this verdict of the one run in a place.
+/// Asserts that `gauntlet check` reaches this verdict again for the only run in the test's directory.
 fn assert_rechecked(place: &Place, verdict: &str) {
     let report = place.path("reports").read_dir().unwrap().next().unwrap().unwrap().path();
     assert_says(&place.gauntlet(&["check", &report.display().to_string()]), 0, &[&format!("{verdict}, as before")]);
@@ -74,7 +76,7 @@ fn assert_example(overlay: &str, code: i32, texts: &[&str]) -> Place {
 }
 
 fn writes_of_a_majority_survive_a_partition_of_the_primary() {
-    // Only the partition of a primary causes an outage.
+    // An outage shows that the partition hit the primary, since isolating another member causes none.
     assert_rechecked(&assert_example("majority", 0, &["tolerated outage (documents)"]), "passed");
 }
 

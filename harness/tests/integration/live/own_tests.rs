@@ -1,4 +1,5 @@
-//! A user's own tests: the examples of `docs/own-tests`, and each kind of step on their deployment.
+//! Runs tests that users write: the examples in `docs/own-tests`, and a test with each kind of step on the same
+//! deployment.
 
 use crate::support::{Place, assert_says, in_harness};
 
@@ -8,7 +9,7 @@ fn deployment() -> String {
     in_harness("../docs/own-tests").display().to_string()
 }
 
-/// The JUnit file of the one run in a place.
+/// The JUnit file of the only run in the test's directory.
 fn junit(place: &Place) -> String {
     let report = place.path("reports").read_dir().unwrap().next().unwrap().unwrap().path();
     std::fs::read_to_string(report.join("junit.xml")).unwrap()

@@ -5,7 +5,7 @@ use crate::support::Place;
 
 const GUARDED: &str = include_str!("../../../../scenarios/tests/deployments/guarded-redis/deploy/redis.yaml");
 
-/// The output of a run that ends with this code, in one line.
+/// Runs `network.matrix`, asserts the exit code, and returns the output joined into one line.
 fn output_of(manifests: &str, options: &[&str], code: i32) -> String {
     live_test::require_root();
     let place = Place::with_files(&[("all.yaml", manifests)]);

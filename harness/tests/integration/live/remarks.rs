@@ -3,7 +3,7 @@
 use crate::support::Place;
 
 fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
-    // The run looks for the programs of the system first, and installs them.
+    // Root is needed because the run first installs any missing programs that the system needs.
     live_test::require_root();
     let place = Place::new();
     let system = place.system(|text| {
@@ -18,7 +18,7 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
     let text = std::fs::read_to_string(&base).expect("the base is there");
     std::fs::write(&base, text + extension).expect("the base can be written");
     let system = system.to_str().expect("a temporary path is text");
-    // The manifests alone decide this scenario.
+    // This scenario checks only the manifests, so it needs no cluster.
     let ended = place.gauntlet(&["run", system, "--only", "deployment.conformance"]);
     ended.assert_stderr(
         1,

@@ -1,4 +1,5 @@
-//! Setups that cannot succeed: one clear error, the right exit code, a report with the error, and nothing left behind.
+//! Tests runs whose setup cannot succeed. Each must print one clear error, exit with the right code, and leave no
+//! cluster behind. If the run has begun a report, the report must have the error.
 
 use crate::support::{self, Ended, Place};
 use std::path::Path;
@@ -9,7 +10,7 @@ fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
     assert_eq!(clusters, 0, "a cluster was left");
 }
 
-/// Asserts that the JUnit file of the only run contains `element` and the first message.
+/// Asserts that the JUnit file of the only run contains `element` and the first text in `says`.
 fn assert_reported(place: &Place, element: &str, says: &[&str]) {
     let run = std::fs::read_dir(place.path("reports")).expect("reports").flatten().next().expect("a run");
     let junit = std::fs::read_to_string(run.path().join("junit.xml")).expect("a JUnit report");
@@ -79,7 +80,7 @@ fn a_failure_to_start_names_the_policy_the_port_the_name_and_the_request() {
 fn a_user_without_subordinate_ids_gets_a_hint() {
     use std::os::unix::fs::PermissionsExt;
     use std::os::unix::process::CommandExt;
-    // A missing program would be reported first.
+    // Install the required programs, or the run would report a missing program instead of the expected error.
     support::releases::install_for_ordinary_users();
     let place = Place::new();
     std::fs::set_permissions(place.directory.path(), std::fs::Permissions::from_mode(0o777)).expect("permissions");

@@ -10,7 +10,7 @@ use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The recorded run in a browser, after `script` has run.
+/// Loads the HTML report of the recorded run in a browser, with `script` appended to the page.
 fn load(script: &str) -> Loaded {
     let browser = Browser::find();
     let page = html::render(&RunModel::from_records(&records())).unwrap();

@@ -15,7 +15,8 @@ const DESTINATIONS: usize = 20;
 const PORTS: [u16; 3] = [80, 6379, 9121];
 const SCENARIO: &str = "network.matrix";
 
-/// Two cells differ: 7 → 3 on 6379 got through, and 30 → 12 on 80 is inconclusive.
+/// Returns one cell of the matrix. Two cells differ from what is expected: source 7 reaches destination 3 on the denied
+/// port 6379, and the probe from source 30 to destination 12 on port 80 is inconclusive.
 fn cell(from: usize, to: usize, port: u16) -> Cell {
     let (differs, outcome) = match (from, to, port) {
         (7, 3, 6379) => (true, Some(Outcome::Failed)),
@@ -173,6 +174,6 @@ pub fn tests() -> Vec<live_test::Test> {
         thousands_of_cells_stay_usable,
         a_wide_matrix_does_not_widen_a_phone,
     ];
-    // A browser keeps a processor busy.
+    // These tests are marked as slow because a browser keeps a CPU busy.
     tests.into_iter().map(live_test::Test::slow).collect()
 }

@@ -155,6 +155,6 @@ pub fn tests() -> Vec<live_test::Test> {
         the_first_screen_of_a_passed_run_has_the_verdict_and_a_timeline,
         a_dark_scheme_is_dark_and_can_be_read,
     ];
-    // A browser keeps a processor busy.
+    // These tests are marked as slow because a browser keeps a CPU busy.
     tests.into_iter().map(live_test::Test::slow).collect()
 }

@@ -18,7 +18,7 @@ pub struct Loaded {
 }
 
 impl Browser {
-    /// A browser of this machine, installed if need be. Without one the test is ignored.
+    /// Finds a Chromium browser on this machine, or installs one. If neither works, the test is ignored.
     pub fn find() -> Self {
         static FOUND: OnceLock<Option<&'static str>> = OnceLock::new();
         let program = FOUND.get_or_init(installed).unwrap_or_else(|| {

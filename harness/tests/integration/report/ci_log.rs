@@ -1,5 +1,6 @@
-//! Tests the size of the CI log of a run of all scenarios. No recorded run has them all, so the events are synthetic:
-//! for each scenario that applies to Cordum, as many faults, checks and metrics as real ones have, and a longer wait.
+//! Tests the size of the CI log for a run of all scenarios. No recorded run has them all, so the events are synthetic.
+//! Each scenario that applies to the bundled system Cordum gets a realistic number of faults, checks and metrics, and a
+//! long wait.
 
 use gauntlet_core::check::CheckId;
 use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
@@ -23,7 +24,7 @@ const WIDEST: usize = 160;
 const FAULTS: usize = 3;
 const CHECKS: usize = 20;
 
-/// How long each scenario waits: together an hour and a half, as the longest runs do.
+/// How long each scenario waits. The waits add up to an hour and a half, which is how long the longest runs take.
 const WAITS_MINUTES: u64 = 3;
 
 fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
@@ -95,7 +96,8 @@ fn waiting(scenario: &str, waited_ms: u64) -> Event {
     }
 }
 
-/// A metric for a distinct client, with a name as long as an endpoint's: three of them do not fit on a line.
+/// A metric for the client with this number. The client's name is as long as a real endpoint's, so that three such
+/// metrics do not fit on one line.
 fn unavailability(number: usize) -> Metric {
     let client = Subject::client(format!("endpoint https://gateway.cordum.example/{number}"));
     Metric { subject: Some(client), ..Metric::seconds(names::LONGEST_UNAVAILABILITY, 9.1).limit(12.0) }
@@ -116,7 +118,7 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
 fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.for_overlay(Some("production")).unwrap();
-    // Long optional scenarios are in a run only if they judge a promise.
+    // A run includes a long optional scenario only if that scenario checks a promise of the contract.
     let judges =
         |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|plan| !plan.promises.is_empty());
     let mut all = registry::all();

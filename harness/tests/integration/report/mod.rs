@@ -1,4 +1,4 @@
-//! Reports as a browser, a CI log and the parsers of other projects show them.
+//! Tests how reports appear in a browser, in a CI log, and to third-party parsers.
 
 mod browser;
 mod browser_matrix;

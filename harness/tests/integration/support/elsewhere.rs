@@ -1,4 +1,4 @@
-//! A cluster that exists already: the embedded Kubernetes, reached by its kubeconfig like any other.
+//! Simulates a user's existing cluster: starts an embedded cluster that tests reach only through its kubeconfig.
 
 use super::{Ended, Place, ended, machine, releases};
 use serde_json::{Value, json};

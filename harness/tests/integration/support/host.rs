@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Everything that belongs to the state directory or to a run and should be gone.
+/// Lists the processes, mounts, cgroups and state files that the state directory or the run still has on the host.
 pub fn leftovers(state: &Path, run: &str) -> Vec<String> {
     let mut left = processes(state);
     let mounts = std::fs::read_to_string("/proc/self/mountinfo").expect("mounts can be read");
@@ -30,7 +30,7 @@ pub fn leftovers_after(state: &Path, run: &str, deadline: Duration) -> Vec<Strin
     }
 }
 
-/// Processes that were started with this state directory, by their environment.
+/// Lists the processes whose `GAUNTLET_STATE_DIR` is this state directory.
 fn processes(state: &Path) -> Vec<String> {
     let variable = format!("GAUNTLET_STATE_DIR={}", state.display());
     let belongs = |process: &Path| {

@@ -8,10 +8,10 @@ use gauntlet_engine::system::System;
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use tokio::sync::{Mutex, OnceCell};
 
-/// Package managers do not run side by side.
+/// Held during an installation, because two package managers cannot run at the same time.
 static INSTALLING: Mutex<()> = Mutex::const_new(());
 
-/// A failed installation fails the test. Only without the right to install is the test ignored.
+/// Runs an installation. If it fails, the test fails when run as root, and is ignored for other users.
 async fn require<T>(installation: impl Future<Output = Result<T, Error>>) {
     let _installing = INSTALLING.lock().await;
     if let Err(error) = installation.await {
@@ -30,7 +30,7 @@ pub async fn require_helm() {
     INSTALLED.get_or_init(|| require(host::ensure_helm(false))).await;
 }
 
-/// Requires the packaged programs of Redis and NATS, which pods run where no registry is available.
+/// Installs Redis and NATS from the host's packages. Pods run these programs when no registry is available.
 pub async fn require_stores() {
     require(host::ensure_programs(&[&programs::REDIS[..], &programs::NATS].concat(), false)).await;
 }

@@ -19,7 +19,7 @@ pub struct Ended {
 }
 
 impl Ended {
-    /// Both outputs, with single spaces between their words, so that it does not matter where lines are wrapped.
+    /// Stdout and stderr with all whitespace collapsed to single spaces, so that line wrapping does not matter.
     pub fn words(&self) -> String {
         words(&format!("{}{}", self.stdout, self.stderr))
     }
@@ -111,7 +111,8 @@ impl Place {
 
     /// Copies a bundled system here, for changes to its files.
     pub fn copy_of(&self, system: &str) -> PathBuf {
-        // Without a renderer, a run would read the rendered copy, which lacks the changes.
+        // Install kubectl for its kustomize. Without it, a run would read the pre-rendered manifests, which lack the
+        // test's changes.
         releases::kubectl();
         let bundled = in_harness("../scenarios/systems").join(system);
         let copy = self.path("system");
@@ -129,7 +130,7 @@ impl Place {
     }
 }
 
-/// Ends the retained clusters of a place, also after a failed assertion.
+/// On drop, deletes the clusters that runs have kept in a test's directory, even after a failed assertion.
 pub struct Retained<'a>(pub &'a Place);
 
 impl Drop for Retained<'_> {
@@ -185,7 +186,7 @@ pub fn root() -> PathBuf {
     in_harness("..")
 }
 
-/// The Markdown files below a directory, without what was built and without those of the bundled systems.
+/// The Markdown files below a directory, except those in `target` and those of the bundled systems.
 pub fn markdown_files(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     let mut directories = vec![directory.to_owned()];

@@ -1,4 +1,5 @@
-//! Programs that a run fetches, for tests that use them directly or start a run that cannot fetch them.
+//! Downloads programs that a run normally downloads itself, such as kubectl and Helm. Tests need this if they call such
+//! a program directly, or start a run that cannot download it.
 
 use gauntlet_programs::{Finder, Found, Kubernetes, Release, releases};
 use std::path::PathBuf;
@@ -25,7 +26,7 @@ pub fn control_plane() -> Found {
     programs
 }
 
-/// Installs what an ordinary user needs for an embedded cluster. Such a user reads root's cache.
+/// Installs what a non-root user needs for an embedded cluster. That user's runs find the programs in root's cache.
 pub fn install_for_ordinary_users() {
     live_test::require_cluster();
     live_test::require_program("newuidmap");

@@ -1,4 +1,5 @@
-//! The stubs and the pipeline client together, on real servers: an accepted job ends, once, whatever fails.
+//! Tests Cordum's stubs with the agent's pipeline client, on real Redis and NATS servers. Every accepted job must reach
+//! a terminal state exactly once, whichever process fails.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +22,7 @@ struct Cordum {
     others: Vec<Process>,
     /// Listening ports, by process name and variable.
     ports: BTreeMap<String, u16>,
-    /// Last, so that the logs are still there when the processes end.
+    /// This field is declared last and so dropped last: the logs must still exist when the processes are stopped.
     directory: TempDir,
 }
 
@@ -98,7 +99,7 @@ fn frozen_redis_primary_delays_jobs_and_loses_none() {
     client.await_ok(50, Duration::from_secs(30));
     let primary = (0..6).find(|node| redis.is_primary(*node)).unwrap();
     redis.nodes[primary].process.freeze();
-    // Long enough for the failover, which clients see as a shard that answers again.
+    // Keep the primary frozen until its replica has taken over and the shard answers again.
     wait_until("the frozen primary's replica took over", Duration::from_secs(20), || {
         let other = (primary + 1) % 6;
         let nodes = redis.cli(other, &["CLUSTER", "NODES"]);
@@ -150,7 +151,7 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
     ];
     cordum.others.extend(more);
 
-    // Through the dashboard, so that the proxy and the key that it adds are on the way.
+    // Submit the job through the dashboard, to test that it proxies the request and adds the API key.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let ended = wait_until("a job handed to the dashboard ends", Duration::from_secs(20), || {
         runtime.block_on(job_through(dashboard)).map_err(|error| error.to_string())
@@ -183,7 +184,7 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
 }
 
 fn http_client() -> reqwest::Client {
-    // An error says that it was installed before.
+    // An error only means that the crypto provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy().build().unwrap()
 }

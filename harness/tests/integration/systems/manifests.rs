@@ -1,5 +1,5 @@
-//! What the manifests of the bundled systems show without a cluster: each overlay conforms to its contract, and
-//! `gauntlet audit` detects each mutant that needs no cluster.
+//! Tests the manifests of the bundled systems without a cluster. Each overlay must conform to its contract, and
+//! `gauntlet audit` must detect each mutant (a planted defect) whose scenario needs no cluster.
 
 use crate::support::{Ended, Place, releases};
 use gauntlet_scenarios::registry;

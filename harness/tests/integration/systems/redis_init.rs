@@ -1,4 +1,5 @@
-//! The script of Cordum's init job, at six real servers on loopback whose first handshakes are lost.
+//! Tests the script of Cordum's Redis init Job against six real servers on loopback. The first cluster handshakes are
+//! dropped, and the cluster must still form.
 
 use gauntlet_core::yaml;
 use std::path::Path;
@@ -8,7 +9,7 @@ use test_servers::{Process, free_port, strings, wait_until};
 
 const MANIFESTS: &str = include_str!("../../../../scenarios/systems/cordum/deploy/k8s/production/redis.yaml");
 
-/// A server's address is this and its number.
+/// A server's address is this prefix followed by the server's number: server 3 listens on 127.0.0.13.
 const ADDRESS_PREFIX: &str = "127.0.0.1";
 
 /// Types of messages on the cluster bus, for `DEBUG DROP-CLUSTER-PACKET-FILTER`.

@@ -1,4 +1,5 @@
-//! The script by which Cordum's init job orders the Redis pods. A run sees one placement; this test tries all.
+//! Tests the script that Cordum's init Job uses to choose Redis primaries and replicas on different nodes. A real run
+//! sees only one placement of pods on nodes, so this test tries all of them.
 
 use gauntlet_core::yaml;
 use std::collections::BTreeSet;

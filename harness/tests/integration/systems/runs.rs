@@ -1,5 +1,5 @@
-//! Healthy systems pass `gauntlet run`. Each large system runs as a whole. The small ones add the scenarios, the
-//! stores and the ways to reload a certificate that no large one has.
+//! Tests that the healthy bundled systems pass `gauntlet run`. The large systems run all of their scenarios. Selected
+//! runs on other overlays cover the remaining scenarios, stores and ways to reload a certificate.
 
 use crate::support::{Ended, Place, ended};
 use live_test::Test;
@@ -27,7 +27,8 @@ const PARTS: &[Part] = &[
     Part { system: "pinboard", overlay: "sentinel", scenarios: "store.partition,early-power-cut" },
 ];
 
-/// A slow test that a run of the system with these options passes. Its report stays in `target/tmp/reports`.
+/// Creates a slow test which asserts that `gauntlet run` passes on the system with these options. The run's report is
+/// kept in `target/tmp/reports`.
 fn passes(name: &str, system: &'static str, options: String) -> Test {
     let test = Test::new(module_path!(), name, move || {
         live_test::require_root();
@@ -38,7 +39,8 @@ fn passes(name: &str, system: &'static str, options: String) -> Test {
         let Ended { code, stdout, stderr } = ended(command.output().expect("the program starts"));
         assert_eq!(code, 0, "{stderr}{stdout}");
     });
-    // Cordum's clients keep a processor busy. With fewer than two, its stores are slower than it promises.
+    // Cordum's tests run alone. Its clients keep one CPU busy, and without a second CPU its stores are slower than its
+    // contract promises.
     if system == "cordum" { test.slow().alone() } else { test.slow() }
 }
 

@@ -1,5 +1,6 @@
-//! Checks that no modules import each other in a circle. Siblings are compared at every level of every crate: an import
-//! anywhere below `a` of anything below `b` leads from `a` to `b`. A module and its own children may use each other.
+//! Checks that there are no import cycles between sibling modules, at any level of any crate. Module `a` depends on its
+//! sibling `b` if code in `a` or its submodules imports anything from `b` or its submodules. A module and its own
+//! children may use each other.
 //!
 //! The sources are scanned as text, which also finds the paths inside macro calls. Tests and comments do not count.
 
@@ -11,14 +12,14 @@ use super::{root, rust_files};
 /// The names that lead from a crate's root to a module or an item.
 type ItemPath = Vec<String>;
 
-/// For each module, the siblings that it imports, each with one of these imports as text.
+/// Maps each module to the siblings that it imports. Each edge has one example import, for the error message.
 type Graph = BTreeMap<ItemPath, BTreeMap<ItemPath, String>>;
 
 /// The modules of one crate, each with the tokens of its code.
 struct Crate(BTreeMap<ItemPath, Vec<String>>);
 
 impl Crate {
-    /// The crate with these files, named from its directory `src`.
+    /// Builds a crate from pairs of a path, relative to `src`, and the file's content.
     fn from_files(files: impl IntoIterator<Item = (String, String)>) -> Self {
         let is_test = |name: &String| name == "tests" || name == "testing" || name.ends_with("_tests");
         let modules = files.into_iter().map(|(file, text)| {
@@ -121,7 +122,7 @@ fn is_in_word(character: char) -> bool {
     character.is_alphanumeric() || character == '_' || character == '$'
 }
 
-/// The words and signs of a file up to its module of tests, without comments. `::` is one sign.
+/// Splits a file into words and punctuation, without comments and its test module. `::` is one token.
 fn tokens(text: &str) -> Vec<String> {
     let opens_tests = |at: &usize| {
         let line = text[*at..].lines().nth(1).unwrap_or_default();
@@ -148,7 +149,7 @@ fn imports(tokens: &[String]) -> Vec<ItemPath> {
     (0..tokens.len()).filter(begins).flat_map(|at| tree(&mut &tokens[at..], &[])).map(|(path, _)| path).collect()
 }
 
-/// Consumes a path with its groups, as in `a::{b, c::d as e}`. Returns each whole path, and the name that it gets.
+/// Consumes a use tree such as `a::{b, c::d as e}`. Returns each full path with the name that it is imported as.
 fn tree(tokens: &mut &[String], prefix: &[String]) -> Vec<(ItemPath, String)> {
     let mut path = prefix.to_vec();
     loop {
@@ -174,7 +175,7 @@ fn skip(tokens: &mut &[String], token: &str) -> bool {
     tokens.first().is_some_and(|first| first == token) && tokens.split_off_first().is_some()
 }
 
-/// A path as it is written in a module, from the crate's root.
+/// Converts a path that is written in `module` into a path from the crate's root.
 fn resolved(module: &[String], written: &[String]) -> ItemPath {
     let mut path = module.to_vec();
     for name in written {

@@ -1,4 +1,5 @@
-//! Layout that rustfmt does not enforce: the width of comments and macros, one value for each `let`, and no `it`.
+//! Checks style rules that rustfmt does not enforce: comments and macros keep to the line width, each `let` binds one
+//! value, and no variable is named `it`.
 
 use std::ops::Range;
 
@@ -65,7 +66,7 @@ fn wide_lines(code: &str) -> Vec<usize> {
     found
 }
 
-/// Whether a line is a row of a table, or has an address or a string that would not fit on a line of its own.
+/// Whether a line cannot be wrapped: it is a table row, or has a URL or a string too long for a line of its own.
 fn is_unbreakable(code: &str, span: Range<usize>) -> bool {
     let line = code[span.clone()].trim_start();
     let indent = span.len() - line.len() + INDENT;
@@ -88,7 +89,7 @@ fn tuple_lets(code: &str) -> Vec<usize> {
         .collect()
 }
 
-/// Whether the value that follows a pattern is nothing but a pair of parentheses and their content.
+/// Whether `code`, which starts at the pattern of a `let`, assigns a tuple literal such as `(x, y)`.
 fn binds_tuple(code: &str) -> bool {
     let Some((_, value)) = after_parentheses(code).and_then(|rest| rest.split_once(['=', ';'])) else { return false };
     after_parentheses(value.trim_start()).is_some_and(|rest| rest.trim_start().starts_with([';', '{', '&']))

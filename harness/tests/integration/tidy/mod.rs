@@ -27,7 +27,7 @@ const PURE_CRATES: [&str; 9] = [
     "harness/proposal",
 ];
 
-/// The crates of the scenarios, and of what only they use.
+/// The crates that implement the scenarios, and the helper crates that only scenarios use.
 const SCENARIO_CRATES: [&str; 6] = ["stores", "clients", "backups", "experiments", "inspections", "scenarios"];
 
 fn scenario_files() -> Vec<PathBuf> {
@@ -66,7 +66,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     let for_experiments = [&with_clients[..], &["gauntlet-backups", "gauntlet-inspections"]].concat();
     let for_scenarios = [&for_experiments[..], &["gauntlet-experiments"]].concat();
     let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
-        // Network faults are the same data everywhere; that crate is pure and depends on no workspace crate.
+        // `embedded/traffic` defines network faults as plain data, so that all providers can share them.
         ("harness/embedded/traffic", &["gauntlet-api-formats"][..]),
         ("harness/embedded/processes", &[]),
         ("harness/api-formats", &[]),
@@ -155,7 +155,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
     }
 }
 
-/// Other crates see a provider through its traits, so a change to one rebuilds only the binary.
+/// Other crates use providers only through traits, so a change to a provider rebuilds only the binary.
 fn only_the_binary_and_tests_depend_on_providers() {
     let workspace = manifest(".");
     let (_, members) = workspace.split_once("\nmembers = [").expect("the workspace has members");
@@ -176,7 +176,7 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
         parts.chain([embedded.clone()]).map(|directory| directory.join("Cargo.toml")).filter(|path| path.is_file());
     for path in manifests {
         let text = std::fs::read_to_string(&path).unwrap();
-        // Its tests need the programs of Kubernetes.
+        // The embedded cluster's tests may use `gauntlet-programs`, because they need the Kubernetes binaries.
         let (building, testing) = text.split_once("[dev-dependencies]").unwrap_or((&text, ""));
         let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-programs");
         for dependency in own_dependencies(building).into_iter().chain(of_tests) {
@@ -218,7 +218,7 @@ fn scenarios_name_no_provider() {
 }
 
 fn harness_and_scenarios_name_no_system() {
-    // The names of the other bundled systems are ordinary words.
+    // The other bundled systems are not listed, because their names are ordinary words, such as `catalog`.
     const SYSTEMS: [&str; 5] = ["cordum", "gorax", "kosmos", "nexus", "volundr"];
     let root = root();
     let files = rust_files(&root.join("harness"));
@@ -298,7 +298,7 @@ fn programs_that_list_their_tests_have_no_test_attribute() {
     assert!(files.is_empty(), "these tests never run; list them in their module's `tests()`: {files:#?}");
 }
 
-/// All Rust sources below a directory, without what was built.
+/// All Rust sources below a directory, except those in `target`.
 fn rust_files(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     let mut directories = vec![directory.to_owned()];

@@ -1,10 +1,10 @@
-//! The nightly workflow leaves out no bundled system and no overlay.
+//! Checks that the nightly workflow covers every bundled system and every overlay.
 
 use super::root;
 use gauntlet_core::yaml;
 use serde_json::{Value, json};
 
-/// Overlays that follow their document to the letter, and are meant to fail.
+/// Overlays that copy their deployment guide exactly, including its mistakes, and so are expected to fail.
 const FAILING_OVERLAYS: [&str; 3] = ["gorax/printed", "guestbook/tutorial", "kosmos/printed"];
 
 fn matrix(job: &str, key: &str) -> Vec<Value> {

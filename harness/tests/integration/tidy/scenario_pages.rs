@@ -1,4 +1,5 @@
-//! The reference of the scenarios is generated from the page in each scenario's directory and from the registry.
+//! Checks that the scenario reference in `docs` is current. The reference is generated from the registry and from the
+//! Markdown page in each scenario's directory.
 //!
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration tidy::` writes it anew.
 
@@ -13,11 +14,11 @@ const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "
 /// A scenario's page as it is written beside its code.
 struct Page {
     info: Info,
-    /// From the root of the repository.
+    /// The page's path, relative to the root of the repository.
     path: String,
     /// The paragraph below the title.
     summary: String,
-    /// From the first heading on.
+    /// The text from the first `##` heading to the end.
     body: String,
 }
 

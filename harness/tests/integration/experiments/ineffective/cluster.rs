@@ -21,11 +21,11 @@ use std::time::Duration;
 #[derive(Default)]
 pub struct Ineffective {
     real: Embedded,
-    /// Capabilities that its clusters do not report.
+    /// Capabilities that this provider's clusters do not report.
     without: BTreeSet<Capability>,
     /// Whether pod deletions and workload restarts are ignored too.
     pods_stay: bool,
-    /// No node may be disturbed, so none is drained.
+    /// Whether the clusters report no worker nodes. A scenario then has no node to drain.
     has_no_workers: bool,
 }
 

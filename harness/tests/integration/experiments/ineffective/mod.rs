@@ -11,7 +11,7 @@ use gauntlet_core::verdict::{Claim, Reason, SkipReason};
 use gauntlet_core::{Capability, Verdict};
 use live_test::{Failed, Test};
 
-/// A kind of fault, and a scenario that injects it first on a bundled system.
+/// A kind of fault, with a bundled system and a scenario whose first fault is of that kind.
 struct Fault {
     kind: &'static str,
     system: &'static str,

@@ -11,10 +11,10 @@ use kube::client::{Body, ClientBuilder};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use tower::util::MapRequestLayer;
 
-/// Access to the same cluster through that client.
+/// Returns access to the same cluster through a client that turns faults into no-ops.
 ///
 /// # Errors
-/// The cluster's kubeconfig cannot be used again.
+/// No client can be built from the cluster's kubeconfig.
 pub async fn access(real: &Access, pods_stay: bool) -> Result<Access, Error> {
     let doing = || format!("cannot use the kubeconfig {}", real.kubeconfig.display());
     let kubeconfig = Kubeconfig::read_from(&real.kubeconfig).with_context(doing)?;
@@ -76,7 +76,7 @@ fn replaces_pods(request: &Request<Body>, path: &str) -> bool {
         || (request.method() == Method::PATCH && path.starts_with("/apis/apps/v1/") && is_merged)
 }
 
-/// Replaces a wipe command in an exec query by one that only prints the same reply.
+/// If the query of an exec request has a command that wipes a store, returns the query with `echo OK` instead.
 fn harmless(query: &str) -> Option<String> {
     let is_command = |part: &&str| part.starts_with("command=");
     let wipes = query.split('&').filter(is_command).any(|part| WIPES.contains(&part));

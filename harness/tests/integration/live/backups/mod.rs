@@ -1,4 +1,4 @@
-//! Backups that no contract describes are restored, and judged by what they hold.
+//! Tests that Gauntlet restores backups and checks their content, even if no contract describes them.
 
 use crate::support::Place;
 use gauntlet_core::Outcome;
@@ -6,7 +6,8 @@ use gauntlet_core::event::{Event, Record};
 
 const POSTGRES: &str = include_str!("postgres.yaml");
 
-/// Each of the `expected` results is an outcome and a part of its message.
+/// Runs `backup.jobs`, and asserts the exit code and the `expected` check results. Each expected result is an outcome
+/// and a part of the check's message.
 fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
     live_test::require_root();
     let place = Place::with_files(&[("shop.yaml", &manifests.join("---\n"))]);

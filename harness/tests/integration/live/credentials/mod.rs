@@ -1,11 +1,12 @@
-//! Stores with TLS and users are tested with the credentials of the deployment's own programs.
+//! Tests that Gauntlet connects to stores that require TLS or a login with the credentials that the deployment's own
+//! workloads use.
 
 use crate::support::Place;
 use std::process::Command;
 
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/live/credentials");
 
-/// Parts of the passwords of the fixtures.
+/// A regular expression that matches the passwords in the test manifests. No report may contain a match.
 const SECRETS: &str = "orchard|quince-meadow|made-up-[0-9]";
 
 fn assert_ends(file: &str, code: i32, says: &[&str]) {

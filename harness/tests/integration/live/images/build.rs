@@ -21,12 +21,12 @@ pub fn descriptor(media_type: &str, bytes: &[u8]) -> Value {
     json!({"mediaType": media_type, "digest": digest(bytes), "size": bytes.len()})
 }
 
-/// A tar stream, whose names are not checked.
+/// An image layer as a tar stream. Entry names are not validated, so tests can build malicious layers.
 #[derive(Clone, Default)]
 pub struct Layer(pub Vec<u8>);
 
 impl Layer {
-    /// A shell and its commands, and the user `app`.
+    /// A layer with a BusyBox shell, a few commands, and the user `app`.
     #[tokio::main(flavor = "current_thread")]
     pub async fn busybox() -> Self {
         host::ensure_busybox(false).await;
@@ -50,7 +50,7 @@ impl Layer {
         })
     }
 
-    /// Extended records for the next entry.
+    /// Appends PAX extended header records, which apply to the next entry.
     pub fn records(mut self, records: &[(&str, &[u8])]) -> Self {
         let mut builder = tar::Builder::new(Vec::new());
         builder.append_pax_extensions(records.iter().copied()).unwrap();

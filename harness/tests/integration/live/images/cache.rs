@@ -1,4 +1,4 @@
-//! The cache of layers: shared by runs, bounded, and emptied on request.
+//! Tests that the cache of image layers is shared by runs, keeps to its size limit, and can be emptied.
 
 use super::build::Image;
 use super::servers::Registry;

@@ -1,4 +1,4 @@
-//! A container has the files and the configuration of its image, and nothing of this machine.
+//! Tests that a container gets the files and the configuration of its image, and nothing from the host.
 
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, manifests};
@@ -8,7 +8,8 @@ use serde_json::json;
 use std::path::Path;
 use std::process::Command;
 
-/// Serves once it has found everything as it should be. The shell ends at the first command that fails.
+/// The container's entrypoint. It checks its environment and then starts an HTTP server. A failed check ends the
+/// script, so the pod never becomes ready.
 const SCRIPT: &str = r#"set -ex
 test "$1 $FROM_IMAGE $OVERRIDDEN $PWD" = "argument image pod /srv"
 test "$(id -u) $(id -G) $HOME" = "1234 4321 29 /home/app"

@@ -1,4 +1,4 @@
-//! Runs on a machine behind a proxy, and on one without apt.
+//! Tests runs on a machine behind an HTTP proxy, and on a machine without apt.
 
 use super::build::{Image, Layer, MANIFEST};
 use super::servers::Registry;

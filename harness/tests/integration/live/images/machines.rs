@@ -20,7 +20,7 @@ fn called_by(script: &str, command: &Command) -> Ended {
     ended(caller.current_dir(command.get_current_dir().unwrap()).output().unwrap())
 }
 
-/// A Job that runs the image once, with these further fields of its container.
+/// A Job that runs the image once. `container` has extra fields for the Job's container.
 fn job(mut container: Value, volumes: Value) -> Value {
     container["name"] = "main".into();
     container["image"] = "shop/web:1".into();

@@ -1,10 +1,17 @@
-//! Embedded clusters run real images. They are built here from this machine's BusyBox, and served on loopback.
+//! Tests that embedded clusters run real container images. The tests build the images from this machine's BusyBox, and
+//! serve them on loopback.
 //!
-//! - `build`: images and their archives; `servers`: Debian's registry, and a front for it that misbehaves
-//! - [`containers`]: what a container of an image gets; [`verdicts`]: what follows when one does not run
-//! - [`machines`]: unusual callers, and faults of the machine; [`reuse`]: rebuilt images on a retained cluster
-//! - [`registries`]: pulls; [`cache`]: what is kept of them; [`hostile`]: layers that attack
-//! - [`unusual`]: layers of rare builders; [`environments`]: behind a proxy, and without apt
+//! - `build`: builds images and their archives
+//! - `servers`: a registry, and a reverse proxy that makes it misbehave
+//! - [`containers`]: the files and settings that a container gets from its image
+//! - [`verdicts`]: the verdict when an image crashes or cannot be run
+//! - [`machines`]: unusual settings and problems of the host
+//! - [`reuse`]: rebuilt images on a reused cluster
+//! - [`registries`]: image pulls
+//! - [`cache`]: the layer cache
+//! - [`hostile`]: malicious layers
+//! - [`unusual`]: layers in rare formats
+//! - [`environments`]: hosts behind a proxy, and hosts without apt
 
 mod build;
 mod cache;

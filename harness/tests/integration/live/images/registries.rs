@@ -25,7 +25,7 @@ fn filled(place: &Place) -> (Registry, Image) {
     (registry, image)
 }
 
-/// Gets `HOST/shop/web` with this tag or digest, by plain HTTP.
+/// Starts a run that pulls `HOST/shop/web` over plain HTTP. `version` is `:TAG` or `@DIGEST`.
 fn pull(place: &Place, host: &str, version: &str) -> Ended {
     run(place, &only_getting(&format!("{host}/shop/web{version}")), &["--pull", "always", "--insecure-registry", host])
 }

@@ -1,4 +1,4 @@
-//! A run on a reused cluster tests the image as it is now.
+//! Tests that a run on a reused cluster picks up an image that was rebuilt under the same tag.
 
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, manifests};

@@ -1,4 +1,4 @@
-//! Debian's `docker-registry` on loopback, and a front that adds a token service or faults to it.
+//! Runs Debian's `docker-registry` on loopback, and a reverse proxy that adds a token service or faults to it.
 
 use super::build::{Image, MANIFEST, digest};
 use crate::support::Place;
@@ -14,7 +14,8 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// All registries of a place have the same images. `change` may add to the configuration.
+    /// Starts a registry. Registries with the same `place` share their storage, and so have the same images. `change`
+    /// may edit the registry's configuration.
     #[tokio::main(flavor = "current_thread")]
     pub async fn start(place: &Place, change: impl FnOnce(&mut Value)) -> Self {
         live_test::require_root();
@@ -52,8 +53,8 @@ impl Registry {
         request.body(manifest.to_vec()).send().await.unwrap().error_for_status().unwrap();
     }
 
-    /// The host of a server that passes requests on. `answer` gets the head of each,
-    /// the registry's response and the client.
+    /// Starts a reverse proxy for the registry and returns its `host:port`. For each request, the proxy calls `answer`
+    /// with the request's head, the registry's response and the client's socket. `answer` writes the reply.
     pub fn front(&self, answer: impl Fn(&str, Vec<u8>, &mut TcpStream) + Clone + Send + 'static) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let registry = self.host.clone();

@@ -1,4 +1,4 @@
-//! Layers and archives that few builders write, and that must be unpacked all the same.
+//! Tests that Gauntlet unpacks layers and archives in rare formats, which few image builders write.
 
 use super::build::{Image, Layer, digest};
 use super::{assert_says, only_getting, run};
@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use tar::EntryType;
 
-/// Gets an image of these layers, and returns their directories in the cache.
+/// Has a run load an image with these layers, and returns the layers' directories in the cache.
 fn unpacked<const N: usize>(place: &Place, layers: [Layer; N]) -> [PathBuf; N] {
     live_test::require_root();
     Image::from_layers(&layers, json!({})).save("shop/web:1", &place.path("layout"));

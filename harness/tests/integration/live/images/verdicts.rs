@@ -6,7 +6,7 @@ use crate::support::Place;
 use serde_json::{Value, json};
 use std::io::Write;
 
-/// A place with the archive `layout`, whose image `shop/web:1` runs this script.
+/// Creates a test directory with the image archive `layout`. Its image `shop/web:1` runs this script.
 pub(super) fn with_script(script: &str) -> Place {
     live_test::require_root();
     let place = Place::new();
@@ -59,14 +59,15 @@ fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it() {
     assert_says(&run(&place, &web, &["--image-archive", "layout", "--allow-host", &allowed]), 0, &["1 passed"]);
 }
 
-/// A container that runs this script, with an image for which a packaged program runs if nothing is pulled.
+/// A container that runs this script in `busybox:1.36`. With `--pull never`, Gauntlet runs the host's BusyBox package
+/// in place of that image.
 fn packaged(script: &str) -> Value {
     json!({"image": "busybox:1.36", "command": ["sh", "-ec", script]})
 }
 
 fn a_failure_of_its_own_stays_a_failure_beside_a_packaged_program_that_lacks_a_command() {
     live_test::require_root();
-    // The wait ends at the first crash loop, which must be that of the other workload.
+    // A run stops waiting at the first crash loop. This container sleeps, so that the workload `prices` crashes first.
     let mut container = packaged("sleep 2; gosu nobody true");
     container["readinessProbe"] = json!({"tcpSocket": {"port": 8080}});
     let lacking = deployment("web", container);

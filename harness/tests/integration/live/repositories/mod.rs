@@ -1,4 +1,4 @@
-//! Runs on repositories, and the order of Flux and Argo CD.
+//! Tests runs on GitOps repositories, and that objects are applied in the order that Flux and Argo CD use.
 
 use super::operators::with_files;
 use crate::support::{Ended, Place, assert_says, copy_directory, in_harness};

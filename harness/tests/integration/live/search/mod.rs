@@ -1,4 +1,5 @@
-//! Tests searches on a server whose defect shows only after two faults. Also tests the steps that only searches use.
+//! Tests `gauntlet search` on a server whose defect shows only after two faults. Also tests the experiment steps that
+//! only a search uses.
 
 use super::operators::with_files;
 use crate::support::{Place, assert_says};
