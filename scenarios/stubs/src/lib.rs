@@ -1,7 +1,7 @@
 //! The programs that pods run from Gauntlet's own binary: the agent, and the stubs of the bundled systems.
 //!
-//! A system whose stubs need more than the agent's listener has a crate beside its contract, in
-//! `scenarios/systems/<name>/stubs`, and an arm in [`dispatch`].
+//! For most systems, the agent's general listener is enough as a stub. A system that needs more has its own crate in
+//! `scenarios/systems/<name>/stubs`, and a match arm in [`dispatch`].
 
 use std::process::ExitCode;
 
