@@ -19,7 +19,7 @@ use crate::config_cache;
 use crate::health::Health;
 use crate::metrics::Metrics;
 
-/// The streams of jobs and of job results, with their subjects.
+/// The JetStream streams for jobs and for job results, each as a name and a subject filter.
 pub const JOBS: (&str, &str) = ("CORDUM_JOBS", "job.>");
 pub const SYS: (&str, &str) = ("CORDUM_SYS", "sys.>");
 
@@ -39,7 +39,8 @@ pub struct Common {
     pub instance: String,
     /// Cancelled on SIGTERM.
     pub shutdown: CancellationToken,
-    /// Cancelled when serving must stop: a while after `shutdown`, once no client is routed here.
+    /// Cancelled when the servers must stop. That is a while after `shutdown`, once clients are no longer routed to
+    /// this pod.
     pub stop: CancellationToken,
     pub health: Arc<Health>,
     pub metrics: Arc<Metrics>,
@@ -51,7 +52,7 @@ pub struct Common {
 }
 
 impl Common {
-    /// Reads the settings that all share and listens for TERM.
+    /// Reads the settings that all stubs share, and installs the SIGTERM handler.
     ///
     /// # Errors
     /// A malformed setting.
@@ -73,10 +74,10 @@ impl Common {
         })
     }
 
-    /// Where to listen: as documented, unless the variable says otherwise.
+    /// The address to listen on: the value of the environment variable `name`, or else `port` on all interfaces.
     ///
     /// # Errors
-    /// The variable is no socket address.
+    /// The variable's value is not a socket address.
     pub fn address(&self, name: &str, port: u16) -> Result<SocketAddr> {
         match env(name) {
             Some(text) => text.parse().with_context(|| format!("{name} is {text:?}, not address:port")),
@@ -92,7 +93,7 @@ impl Common {
         self.redis_as("redis").await
     }
 
-    /// As [`Common::redis`], on a connection of its own, which the health report calls `name`.
+    /// Like [`Common::redis`], but the health report lists the new connection under `name`.
     ///
     /// # Errors
     /// As [`Common::redis`].
@@ -165,7 +166,7 @@ impl Common {
         });
     }
 
-    /// Serves `/metrics` and `/health` next to `router` until it is time to stop.
+    /// Serves `router` on `address` until the `stop` token is cancelled.
     ///
     /// # Errors
     /// The port is taken, or the listener breaks.

@@ -1,4 +1,5 @@
-//! The configuration that the gateway caches in Redis. Deleting its key forces a reload, as the document says.
+//! The configuration that the gateway caches in Redis. As Cordum's deployment guide describes, deleting the key forces
+//! a reload.
 
 use std::time::Duration;
 

@@ -19,7 +19,7 @@ use crate::{config_cache, grpc};
 /// # Errors
 /// `API_KEY` missing, Redis or NATS out of reach, or a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
-    // First, so that a missing Secret is reported immediately.
+    // Read the key before connecting to anything, so that a missing Secret is reported immediately.
     let api_key = required("API_KEY")?;
     let (redis, settings) = common.redis().await?;
     let refresh = millis("CONFIG_REFRESH_MS", 5000)?;

@@ -33,7 +33,7 @@ use crate::safety::SafetyClient;
 /// How long registering a job in Redis may delay its acceptance; the scheduler registers it again.
 const REGISTER: Duration = Duration::from_millis(200);
 
-/// How long to try to have a job acknowledged, and the pause between two attempts.
+/// How long to retry publishing a job until JetStream acknowledges it, and the pause between two attempts.
 const PUBLISH: Duration = Duration::from_secs(3);
 const PUBLISH_AGAIN: Duration = Duration::from_millis(200);
 
@@ -57,7 +57,7 @@ fn default_topic() -> String {
     "job.default".into()
 }
 
-/// The routes below `/api/v1`, for holders of the API key, and the WebSocket.
+/// The job routes, which require the API key, and the WebSocket at `/api/v1`, which does not.
 pub fn router(gateway: Arc<Gateway>) -> Router {
     Router::new()
         .route("/api/v1/jobs", post(submit))
@@ -154,7 +154,8 @@ impl Gateway {
         Ok(true)
     }
 
-    /// Publishes until JetStream acknowledges: under one id, publishing again cannot store the job twice.
+    /// Retries publishing until JetStream acknowledges the job. Every attempt has the same message id, so JetStream
+    /// does not store the job twice.
     async fn publish(&self, job: &Job) -> Result<()> {
         let body = Bytes::from(serde_json::to_vec(job).context("the job cannot be written as JSON")?);
         let until = Instant::now() + PUBLISH;

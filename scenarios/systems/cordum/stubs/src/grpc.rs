@@ -19,7 +19,7 @@ use crate::health::Health;
 /// How long open calls may take to finish after the server stops; a health watch never finishes.
 const FINISH: Duration = Duration::from_secs(3);
 
-/// Serves `grpc.health.v1.Health` and what `add` adds, until it is time to stop.
+/// Serves `grpc.health.v1.Health` and the services that `add` registers, until `common.stop` is cancelled.
 ///
 /// # Errors
 /// The port is taken, or the listener breaks.

@@ -13,13 +13,14 @@ use gauntlet_agent::stores::redis::link::Link;
 use redis::{FromRedisValue, Value};
 use serde::{Deserialize, Serialize};
 
-/// Where the end of every job is announced.
+/// The NATS subject on which a message is published when a job ends.
 pub const ENDED_SUBJECT: &str = "sys.job.ended";
 
-/// Jobs that run, by the time they began (milliseconds since the Unix epoch).
+/// The key of a sorted set of running jobs, scored by their start time in milliseconds since the Unix epoch.
 pub const RUNNING_INDEX: &str = "cordum:jobs:running";
 
-/// `WAIT` timeout in milliseconds, after which the job is deferred. Short, because it blocks other jobs from ending.
+/// The `WAIT` timeout in milliseconds. If no replica confirms in time, the job is retried later. The timeout is short,
+/// because no other job can end on the connection while `WAIT` blocks it.
 const CONFIRM_MS: u64 = 50;
 
 /// The job message in JetStream.
@@ -68,7 +69,7 @@ pub struct JobView {
 /// The result of an attempt to end a job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ended {
-    /// The job's current state; the earlier terminal state, if there was one.
+    /// The job's terminal state. If the job had already ended, this is the state that it ended with.
     pub state: String,
     /// Whether this attempt ended the job.
     pub by_us: bool,
@@ -90,8 +91,8 @@ const BEGIN: &str = "local s = redis.call('HGET', KEYS[1], 'state') \
     redis.call('RPUSH', KEYS[2], ARGV[1]) \
     return 'RUNNING'";
 
-/// KEYS: job, log. ARGV: state, log entry. Returns 1 or 0 for whether this ended the job, and the state. Writes in both
-/// cases, so that `WAIT` on the same connection covers the terminal state.
+/// KEYS: job, log. ARGV: state, log entry. Returns 1 if this call ended the job or 0 if it had already ended, and the
+/// state. The script writes in both cases, because `WAIT` only waits for writes made on its own connection.
 const END: &str = "local s = redis.call('HGET', KEYS[1], 'state') \
     if s and terminal(s) then redis.call('HINCRBY', KEYS[1], 'confirmations', 1) return {0, s} end \
     redis.call('HSET', KEYS[1], 'state', ARGV[1]) \
@@ -133,7 +134,7 @@ impl Jobs {
     /// # Errors
     /// The Redis command failed or its outcome is unknown.
     pub async fn begin(&self, id: &str) -> Result<String> {
-        // The index comes first, so that the leader knows every running job even if this instance is killed.
+        // Add the job to the index first, so that the leader can find the job even if this instance is killed.
         let _: () = redis::cmd("ZADD")
             .arg(RUNNING_INDEX)
             .arg("NX")
@@ -148,7 +149,7 @@ impl Jobs {
         self.first(id, pipeline).await
     }
 
-    /// Logs that a run released the job without ending it; the job's state is unchanged.
+    /// Logs that this instance gave up the job without ending it. The job's state is unchanged.
     ///
     /// # Errors
     /// The Redis command failed or its outcome is unknown; retrying is safe.
@@ -247,7 +248,8 @@ impl Jobs {
     }
 }
 
-/// The runs in a job's log. An instance's next entry after the start of a run closes that run.
+/// Extracts the runs (attempts to execute the job) from a job's log. A run starts with a `RUNNING` entry, and ends when
+/// the same instance logs any other state.
 fn runs(log: &[String]) -> Vec<JobRun> {
     let mut runs: Vec<(&str, JobRun)> = Vec::new();
     for (place, entry) in log.iter().enumerate() {
@@ -300,7 +302,7 @@ mod tests {
                 &["RUNNING by a at 1", "PENDING by a at 2", "RUNNING by b at 3"],
                 vec![run(1000, None, Some(2000)), run(3000, None, None)],
             ),
-            // The leader ends what another instance runs.
+            // The leader `b` fails a job that `a` is running. That does not end the run of `a`.
             (&["RUNNING by a at 1", "FAILED by b at 2"], vec![run(1000, None, None)]),
             (&["RUNNING by a at 1", "RUNNING by a at 1"], vec![run(1000, None, None)]),
             (&["RUNNING by a at 1", "RUNNING by b at 1"], vec![run(1000, None, None), run(1000, None, None)]),

@@ -1,8 +1,9 @@
-//! Stubs for the six services of Cordum, whose images are not public: `PROGRAM stub SERVICE`. They implement its
-//! job path for real, so that an acknowledged job can be lost and the loss detected, with the ports and metrics that
-//! its deployment document names. `scenarios/systems/cordum/system.yaml` says which image each of them stands in for.
+//! Stubs for the six services of Cordum, whose images are not public. Each runs as `PROGRAM stub SERVICE`. The stubs
+//! really process jobs through NATS and Redis, so a fault can lose an acknowledged job and Gauntlet can detect the
+//! loss. They have the ports and metrics that Cordum's deployment guide names. `scenarios/systems/cordum/system.yaml`
+//! says which image each stub replaces.
 //!
-//! A system without such a crate uses the general listener (`gauntlet_agent::listener`).
+//! Systems that have no stub crate of their own use the general listener (`gauntlet_agent::listener`).
 //!
 //! | service | ports | does |
 //! |---|---|---|

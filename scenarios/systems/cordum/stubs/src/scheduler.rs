@@ -92,8 +92,9 @@ async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_
     let _ = tokio::time::timeout(Duration::from_secs(5), slots.acquire_many(AT_ONCE as u32)).await;
 }
 
-/// Gives a restore time to bring back a missing consumer. If a client creates it meanwhile, NATS 2.12 has two Raft
-/// groups for it ("detected consumer remapping"), and it sometimes stops delivering.
+/// If the consumer is missing, waits in case a restore of the stream is about to bring it back. If a client creates the
+/// consumer during a restore, NATS 2.12 ends up with two Raft groups for it ("detected consumer remapping"), and the
+/// consumer sometimes stops delivering.
 async fn await_restore(js: &jetstream::Context) -> Result<()> {
     let stream = js.get_stream_no_info(JOBS.0).await.context("the stream of jobs is not there")?;
     let Err(error) = stream.consumer_info(CONSUMER).await else { return Ok(()) };

@@ -62,8 +62,8 @@ impl Worker {
         ended
     }
 
-    /// Logs the end of the run while the lock is still held. Otherwise the next run would look concurrent with this
-    /// one.
+    /// Logs that this instance gives up the job. This must happen while the job's lock is still held, or the log would
+    /// show the next attempt as overlapping with this one.
     async fn give_back(&self, id: &str) {
         let noted = async {
             while let Err(error) = self.jobs.give_back(id).await {
@@ -81,8 +81,8 @@ impl Worker {
         let state = if !decision.allowed {
             State::Denied
         } else if State::is_terminal(&self.jobs.begin(&job.id).await?) {
-            // The job finished earlier, but its message was not acknowledged: only the announcement is left. The state
-            // passed to `end` does not replace the stored one.
+            // The job finished earlier, but its message was not acknowledged. Only the event that announces its end may
+            // still be missing. The state passed to `end` does not replace the stored one.
             State::Succeeded
         } else {
             let labels = [("pool", self.pools.pool(&job.topic)), ("type", &*job.topic)];
