@@ -1,9 +1,9 @@
 //! Stubs for the API and the workers of Gorax, whose images are not public: `PROGRAM stub gorax-api` and
 //! `PROGRAM stub gorax-worker`.
 //!
-//! They follow the path in the guide's overview. The API writes a row of `workflow_executions` for each request or
-//! webhook, and workers execute these rows, as many at a time as `worker-concurrency` in the ConfigMap says.
-//! The guide's query for pending workflows works on that table.
+//! The stubs follow the request flow in the overview of Gorax's deployment guide. The API writes a row to the table
+//! `workflow_executions` for each request or webhook. Workers execute these rows, as many at a time as
+//! `worker-concurrency` in the ConfigMap says. The guide's SQL query for pending workflows works on that table.
 //!
 //! | stub | request | does |
 //! |---|---|---|
@@ -12,9 +12,9 @@
 //! | both; workers on 8081 | `GET /metrics` | `workflow_queue_depth` |
 //! | | anything else | as the general listener: the health endpoints answer |
 //!
-//! `DATABASE_URL`, `JWT_SECRET` and `ENCRYPTION_KEY` are required; no token is checked and nothing is encrypted.
-//! Workers also have the variables of [`gauntlet_agent::jobs`]. The guide names neither the paths of the API nor where
-//! the ConfigMap is mounted: they were chosen here.
+//! `DATABASE_URL`, `JWT_SECRET` and `ENCRYPTION_KEY` are required, but no token is checked and nothing is encrypted.
+//! Workers also read the environment variables of [`gauntlet_agent::jobs`]. The guide names neither the API paths nor
+//! the ConfigMap's mount path, so this crate defines its own.
 
 use anyhow::{Context, Result};
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
