@@ -1,9 +1,10 @@
 //! Stubs for the agents: `PROGRAM stub kosmos-zeus`, and `PROGRAM stub kosmos-agent` for Athena, Hermes and
 //! Chronos.
 //!
-//! The document says that Zeus is the API and that it uses PostgreSQL; its policies let no agent call another. So Zeus
-//! writes each task to the table `agent_tasks`, and the other agents execute tasks from there. The document does not
-//! say what an agent does with a task, nor which of them uses Dragonfly, NATS or MinIO: none does here.
+//! According to the KOSMOS deployment guide, Zeus is the API and uses PostgreSQL. The guide's NetworkPolicies let no
+//! agent call another. So Zeus writes each task to the table `agent_tasks`, and the other agents execute tasks from
+//! there. The guide does not say what an agent does with a task, nor which agents use Dragonfly, NATS or MinIO, so the
+//! stubs use none of these three.
 //!
 //! | stub | request, on 8000 | does |
 //! |---|---|---|
