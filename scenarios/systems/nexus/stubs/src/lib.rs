@@ -1,8 +1,8 @@
 //! A stub for the Nexus Runtime, whose image is not public: `PROGRAM stub nexus-runtime`.
 //!
-//! It does what the deployment document says of the runtime, and so depends on everything that the manifests give it:
-//! its settings, its JWT secret, and a writable cache directory below a read-only root. The document names no store,
-//! so the work that can be lost is an execution in flight and an open panel.
+//! The stub behaves as the Nexus deployment guide describes, and so depends on everything that the manifests give it:
+//! its settings, its JWT secret, and a writable cache directory on a read-only root file system. The guide names no
+//! data store, so a fault can only lose executions in flight and open WebSocket connections to `/panels`.
 //!
 //! | request, on 3000 and 3001 | does |
 //! |---|---|
@@ -18,9 +18,9 @@
 //! | `EXECUTION_MS` | how long an execution takes (50) |
 //! | `DRAIN_MS` | as for the general listener |
 //!
-//! The document names neither the protected paths nor the variables: they were chosen here.
+//! The guide names neither the paths that need a token nor the environment variables, so this crate defines its own.
 //!
-//! - `jwt`: verifies tokens. Pure
+//! - `jwt`: verifies tokens, without any I/O
 //! - `runtime`: executes handlers
 
 mod jwt;

@@ -1,5 +1,5 @@
 //! Executes handlers in a limited number of instances. A handler is compiled once, and its module is kept in the cache
-//! directory. Compiling is a digest here, and running takes a fixed time.
+//! directory. Both steps are simulated: compiling only computes a digest, and running sleeps for a fixed time.
 
 use anyhow::{Context, Result};
 use base64::Engine;
