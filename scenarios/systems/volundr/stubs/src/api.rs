@@ -1,5 +1,5 @@
-//! The stub for the API. It is stateless: a request for a session is a row of `sessions`,
-//! which any replica completes. It creates no pods; the overlays have two static sessions.
+//! The stub for the API. It is stateless: each request for a session is stored as a row in the table `sessions`, and
+//! any replica can complete it. The stub creates no pods for sessions; the overlays deploy two fixed ones instead.
 //!
 //! | request, on 8080, below `/api/v1/volundr` | does |
 //! |---|---|

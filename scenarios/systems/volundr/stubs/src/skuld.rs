@@ -1,5 +1,5 @@
-//! The stub for Skuld, the broker of one session. Each message is a file on the session's volume,
-//! so that the messages are lost if the volume is, and none is accepted if the volume cannot be written.
+//! The stub for Skuld, the broker of one session. Each message is stored as a file on the session's volume. So losing
+//! the volume loses the messages, and the stub accepts no message while it cannot write to the volume.
 //!
 //! | request, on 8081 | does |
 //! |---|---|
