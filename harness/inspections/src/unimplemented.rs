@@ -1,5 +1,5 @@
-//! Adjusts the results obtained with Gauntlet's imitation of a controller, for settings that the imitation does not
-//! implement. Pure.
+//! Gauntlet imitates controllers such as the Prometheus Operator, but does not implement all of their settings. This
+//! module skips a check if such a setting could have changed its result. Pure.
 
 use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome, findings};
@@ -15,7 +15,8 @@ findings! {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting {
     pub name: String,
-    /// Whether the setting can also fix something that fails without it. Otherwise it can only restrict.
+    /// Whether the setting could turn a failed check into a passed one. If not, the setting only restricts, and so
+    /// could only make a passed check fail.
     pub can_repair: bool,
 }
 
@@ -37,7 +38,8 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
     result.check.skipped(UnimplementedSettings { controller, settings })
 }
 
-/// The fields of an object that are set and not `known`, as settings that can change a result either way.
+/// The fields of an object that are set and are not in `known`. Each is assumed to be able to make a check either pass
+/// or fail.
 pub fn fields(object: &Value, known: &[&str]) -> Vec<Setting> {
     let set = object.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null());
     let unknown = set.filter(|(name, _)| !known.contains(&name.as_str()));

@@ -34,7 +34,8 @@ pub struct Termination {
 }
 
 impl Termination {
-    /// Reads the Secrets that the Ingresses name. Where several Ingresses have one host, any suitable Secret is served.
+    /// Reads the TLS Secrets that the Ingresses name. If several Ingresses have the same host, nginx serves the first
+    /// of their Secrets that is valid for that host.
     ///
     /// # Errors
     /// The default certificate could not be generated.
@@ -65,7 +66,7 @@ impl Termination {
         Tls { versions, hosts: self.host_key_pairs.keys().cloned().collect() }
     }
 
-    /// The files that those settings name.
+    /// The key files that [`Self::settings`] refers to: each file name with its certificate and private key, in PEM.
     pub fn keys(&self) -> Value {
         let mut files = json!({});
         files[key_file(DEFAULT_SERVER)] = json!(self.default);

@@ -54,7 +54,7 @@ pub fn outlasts<'a>(seconds: u64, setting: impl Fn(&str) -> Option<&'a str>) -> 
     time.is_some_and(|time| time > seconds)
 }
 
-/// Longer than proxies wait by default, in seconds.
+/// An idle time, in seconds, that is longer than nginx's default timeout of 60 seconds.
 pub const IDLE: u64 = 65;
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! TLS versions: ingress-nginx takes them from its ConfigMap, for all Ingresses at once, and from no annotation. Pure.
+//! Checks the TLS versions that ingress-nginx accepts. Its ConfigMap sets them for all Ingresses at once, and no
+//! annotation can change them. Pure.
 //!
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/configmap, "ssl-protocols".
 
@@ -12,13 +13,13 @@ findings! {
         => described(found, *is_default, wanted.as_deref());
 }
 
-/// The ConfigMap, as the documentation of ingress-nginx installs it.
+/// The namespace and name of the controller's ConfigMap in the installation that ingress-nginx documents.
 pub const CONFIG_MAP: (&str, &str) = ("ingress-nginx", "ingress-nginx-controller");
 
 /// The controller's default versions.
 pub const DEFAULT: &str = "TLSv1.2 TLSv1.3";
 
-/// The versions that the controller's ConfigMap sets; `None` where the manifests do not have it.
+/// The TLS versions that the controller's ConfigMap sets; `None` if that ConfigMap is not in the manifests.
 pub fn configured(objects: &[Value]) -> Option<String> {
     let manifests = Manifest::rendered(objects);
     let is_controller_config =
@@ -27,7 +28,8 @@ pub fn configured(objects: &[Value]) -> Option<String> {
     Some(found.object["data"]["ssl-protocols"].as_str().unwrap_or(DEFAULT).to_owned())
 }
 
-/// Whether nginx accepts this as the value of `ssl_protocols`. Nothing else is written to its configuration.
+/// Whether `versions` is a valid value of nginx's `ssl_protocols`. Gauntlet never writes an invalid value to nginx's
+/// configuration.
 pub fn is_valid(versions: &str) -> bool {
     const KNOWN: [&str; 6] = ["SSLv2", "SSLv3", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
     !versions.trim().is_empty() && versions.split_whitespace().all(|version| KNOWN.contains(&version))

@@ -32,7 +32,8 @@ findings! {
         => format!("its severity is {severity}, promised {promised}");
 }
 
-/// An alert that could not reach an Alertmanager is resent after a minute.
+/// How long to wait for an alert to reach the Alertmanager. This allows for one retry: Prometheus resends an
+/// undelivered alert after a minute.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(90);
 
 impl Judge<'_> {
@@ -79,8 +80,8 @@ impl Judge<'_> {
         seen.map(Some).map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// Replays the cause of each alert. If a relabeling was left out, `targets` lack the labels that it would have set,
-    /// so a failed replay may be skipped instead.
+    /// Replays, for each alert, the series that should make it fire. If Gauntlet left out a relabeling, `targets` lack
+    /// the labels that the relabeling would have set. A failure that this may explain is reported as skipped.
     pub async fn replay_alerts(&self, rules: &Value, targets: Option<&Value>) -> Result<(), Error> {
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_WAITS, &alert.name);
@@ -174,7 +175,8 @@ fn last_scrape(targets: &Value) -> Option<Timestamp> {
     Some(times?.into_iter().max().unwrap_or(Timestamp::UNIX_EPOCH))
 }
 
-/// Whether every rule group was evaluated after that time. Until then, alert states reflect missing series.
+/// Whether every rule group was evaluated after the time `scraped`. An earlier evaluation may have lacked some series,
+/// so its alert states cannot be trusted.
 fn is_evaluated_after(rules: &Value, scraped: Timestamp) -> bool {
     list(rules, "groups").all(|group| time(&group["lastEvaluation"]).is_some_and(|evaluated| evaluated > scraped))
 }
@@ -183,8 +185,8 @@ fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
 }
 
-/// The alert's severity in the Alertmanager, which determines its routing. Prefers the promised one if there are
-/// several.
+/// The severity with which the alert reached the Alertmanager. The severity matters because alerts are routed by it. If
+/// the alert arrived with several severities, the promised severity is preferred.
 fn severity<'a>(delivered: &'a Value, alert: &Alert) -> Option<&'a str> {
     let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
     let matching = all.filter(|labels| labels["alertname"] == alert.name.as_str());

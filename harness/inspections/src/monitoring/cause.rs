@@ -20,8 +20,8 @@ pub struct Example {
     pub cause: Course,
 }
 
-/// The series under which an alert has to fire. `None`: its expression is not simple enough,
-/// and the contract has no examples.
+/// The example series that must make an alert fire. Returns `None` if the contract gives no examples and the alert's
+/// expression is too complex to derive any.
 pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     let mut healthy = alert.silent_when.clone();
     let mut cause = alert.fires_when.clone();
@@ -56,8 +56,9 @@ pub fn near_limit(alert: &Alert) -> Option<Example> {
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
 
-/// The `up` series of `targets`, which is Prometheus's list of active targets. First only the targets of other monitors
-/// are down, and then only the targets of `monitor`. `None` if `monitor` has no targets.
+/// Example `up` series for an alert on the loss of `monitor`'s targets. `targets` is Prometheus's list of active
+/// targets. In the healthy phase, only the targets of other monitors are down, which must not fire the alert.
+/// Afterwards, only the targets of `monitor` are down. Returns `None` if `monitor` has no targets.
 pub fn loss_of(monitor: &str, targets: &Value) -> Option<Vec<Example>> {
     let up = |target: &Value| {
         let labels = target["labels"].as_object().into_iter().flatten();
@@ -138,7 +139,7 @@ enum Operator {
     Below,
 }
 
-/// Longer operators come first.
+/// Two-character operators come first, so that `>=` is not read as `>`.
 const OPERATORS: [(&str, Operator); 6] = [
     ("==", Operator::Equal),
     ("!=", Operator::NotEqual),
@@ -188,7 +189,8 @@ fn values(operator: Operator, limit: f64) -> (Course, Course) {
     (Course::constant(healthy), Course::constant(cause))
 }
 
-/// Like `values`, for a counter: constant, or growing faster than the limit. `None` if both give the same result.
+/// Like `values`, but for a counter: one course stays constant, and the other grows faster than the limit. Returns
+/// `None` if the comparison has the same result for both.
 fn growths(operator: Operator, limit: f64) -> Option<(Course, Course)> {
     let each_second = 2.0 * (limit.abs() + 1.0);
     let is_true = |growth: f64| match operator {
@@ -232,7 +234,8 @@ fn series(selector: &str) -> Option<String> {
         .then(|| if labels.is_empty() { metric.to_owned() } else { format!("{metric}{{{}}}", labels.join(",")) })
 }
 
-/// A label that satisfies a matcher. `Some(None)` if an absent label does; `None` if the pattern is too complex.
+/// A label that satisfies a matcher. Returns `Some(None)` if the series needs no label to satisfy it, as for
+/// `env!="test"`. Returns `None` if the matcher's pattern is too complex.
 fn label(matcher: &str) -> Option<Option<String>> {
     let (name, rest) = matcher.split_at(matcher.find(['=', '!'])?);
     let name = name.trim();

@@ -50,7 +50,7 @@ fn container_labels(spec: &Value, number: i32) -> Option<Discovered> {
     })
 }
 
-/// The labels of one port of an endpoint of a Service, with those of the pod behind it.
+/// The discovery labels for one port of a Service's endpoint, including the labels of the endpoint's pod.
 pub fn endpoint_labels(service: &Value, endpoint: &Endpoint, port: &EndpointPort, pod: Option<&Pod>) -> Discovered {
     let metadata = &service["metadata"];
     let endpoint = json!(endpoint);

@@ -69,7 +69,8 @@ impl LeftOutRelabelings {
                 Failure::ActiveAlert { reads_scraped_series, .. },
             ) => reads_scraped_series,
             (Changes::UnknownLabels, Failure::SilentAlert { .. }) => true,
-            // Omitting a filter only adds series, and the URL of an unreachable target does not matter.
+            // No other combination explains the failure. For example, leaving out a filter cannot make a series go
+            // missing, and the URL of a target does not matter if the target is unreachable anyway.
             _ => false,
         }
     }

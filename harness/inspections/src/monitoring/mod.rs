@@ -3,8 +3,8 @@
 //! - `scrape`: the scenario
 //! - `alerts`: alert checks
 //! - `targets`: translates monitors into scrape targets
-//! - `relabelings`: their rules for Prometheus
-//! - `inconclusive`: which failures a relabeling that was left out may cause
+//! - `relabelings`: translates the monitors' relabelings into rules for Prometheus
+//! - `inconclusive`: decides whether a left-out relabeling may explain a failure
 //! - `discovery`: the labels of a target that `relabelings` read
 //! - `kube_state`: the state of objects as metrics
 //! - `prometheus`: the harness Prometheus, placed where the cluster's would run, and its API

@@ -1,5 +1,5 @@
-//! Gauntlet's own Prometheus, which has the namespace and labels of the cluster's. A second instance has only
-//! unreachable targets, and sends its alerts to an Alertmanager.
+//! Runs Gauntlet's own Prometheus, in a pod with the same namespace and labels as the cluster's Prometheus. A second
+//! instance, whose targets are all unreachable, tests target-down alerts and sends them to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
 use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};

@@ -1,5 +1,5 @@
-//! The `relabelings` and `metricRelabelings` of monitors, as rules for Prometheus, and why the operator rejects
-//! invalid ones. Pure.
+//! Converts the `relabelings` and `metricRelabelings` of ServiceMonitors and PodMonitors into rules for Prometheus, and
+//! finds invalid rules that the Prometheus Operator would reject. Pure.
 
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Finding, findings};
@@ -40,7 +40,8 @@ static TEMPLATE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid pattern")
 });
 
-/// A repetition operator with its counts, and whether another follows it directly. A single `?` only makes it lazy.
+/// Matches a repetition operator, such as `*` or `{2,5}`. The group `nested` captures a second operator that follows
+/// directly, as in `a*+`. A single `?` after an operator is not nested: it makes the operator lazy.
 static REPETITION: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?:[*+?]|\{(?<min>\d+)(?:,(?<max>\d+)?)?\})\??(?<nested>[*+?{])?").expect("a valid pattern")
 });
@@ -80,8 +81,8 @@ pub enum Changes {
     UnknownLabels,
 }
 
-/// Prefixes of the labels that service discovery may give this monitor's targets and that `discovery` does not model.
-/// Any other label that it does not model is empty for a real Prometheus too.
+/// Prefixes of the labels that a real Prometheus may give this monitor's targets, but that the `discovery` module does
+/// not produce. Any other label that `discovery` does not produce is empty in a real Prometheus too.
 fn not_modelled(monitor: &Value) -> Vec<&'static str> {
     let attached = &monitor["spec"]["attachMetadata"];
     let families = [
@@ -92,14 +93,14 @@ fn not_modelled(monitor: &Value) -> Vec<&'static str> {
     families.into_iter().filter_map(|(prefix, may_be_set)| may_be_set.then_some(prefix)).collect()
 }
 
-/// Converts the rules of an endpoint. Leaves out those that read a label that is not modelled, and those that read what
-/// such a rule writes.
+/// Converts the relabeling rules of an endpoint. A rule is left out if it reads a label that `discovery` does not
+/// produce, or a label that an earlier left-out rule would have written.
 pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
     let mut rules = Rules::default();
     let not_modelled = not_modelled(monitor);
     let mut written = BTreeSet::<&str>::new();
     let mut is_mapped = false;
-    // A `labelmap` that was left out may have written any of these.
+    // A `labelmap` rule that was left out may have written any label except the internal and the standard labels.
     let may_be_mapped = |label: &str| !label.starts_with("__") && !STANDARD.contains(&label);
     for rule in list(endpoint, "relabelings") {
         let is_unknown = |label: &&str| {
@@ -196,7 +197,8 @@ fn relabel_config(rule: &Value) -> Value {
     rule.as_object().into_iter().flatten().filter(is_set).map(field).collect()
 }
 
-/// Why the operator rejects a monitor: its first invalid rule. None of its endpoints is scraped then.
+/// A finding for the monitor's first invalid rule, if it has one. The operator rejects such a monitor as a whole, so
+/// none of its endpoints is scraped.
 pub fn rejection(monitor: &Value) -> Option<Finding> {
     endpoints(monitor).enumerate().find_map(|(number, endpoint)| {
         ["relabelings", "metricRelabelings"].into_iter().find_map(|field| {
@@ -249,7 +251,8 @@ fn is_label_name(name: &str) -> bool {
     name.starts_with(|c: char| !c.is_ascii_digit()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
-/// Why Go does not compile a pattern. Parts that only Go may accept are replaced by a literal, and so are not checked.
+/// Why Go would fail to compile a pattern. The check uses the `regex` crate, so syntax that only Go may accept is first
+/// replaced by a literal, and is not checked.
 fn invalid_regex(pattern: &str) -> Option<InvalidRegex> {
     let common = DIALECT.replace_all(pattern, |found: &Captures<'_>| {
         let part = &found[0];

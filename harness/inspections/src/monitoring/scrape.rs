@@ -99,7 +99,7 @@ impl MonitoringScrape {
                 return Ok(());
             }
         };
-        // Many metrics appear with the first event that they count.
+        // Many metrics exist only after the first event that they count, so clients write some data first.
         let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.overlay_contract()) };
         let fleet = Fleet::writing(ctx, "events", Load::LIGHT, writers).await?;
         fleet.await_writers(SERVED, SERVED_WITHIN).await?;
@@ -138,7 +138,7 @@ async fn settings(ctx: &InspectionContext, monitoring: &Monitoring, rules: &Valu
     })
 }
 
-/// Where the deployment expects Prometheus.
+/// The namespace and labels that the deployment expects Prometheus's pod to have.
 fn identity(deployment: OverlayContract<'_>, monitoring: &Monitoring) -> PodIdentity {
     let from = monitoring.from.as_ref().map(|from| from.value.as_str());
     let workload = from.and_then(|name| deployment.workload(name));
@@ -149,7 +149,7 @@ fn identity(deployment: OverlayContract<'_>, monitoring: &Monitoring) -> PodIden
             PodIdentity { namespace: workload.namespace.value.clone(), labels: workload.labels.clone() }
         }
         (None, Some(peer)) => PodIdentity { namespace: peer.namespace.clone(), labels: peer.labels.clone() },
-        // The usual namespace.
+        // The contract does not say where Prometheus runs, so assume the usual namespace.
         (None, None) => PodIdentity { namespace: "monitoring".to_owned(), labels: Labels::new() },
     }
 }
@@ -248,8 +248,8 @@ struct Found {
 /// is skipped. A failure is skipped too if those rules might have dropped or redirected the failing target.
 fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[LeftOut]) -> CheckResult {
     let may_be_caused = left_out.iter().any(|rule| match rule.changes {
-        // If no target answers, the check would fail with the left-out filter too: it would leave only failing targets,
-        // or none.
+        // The left-out filter can explain the failure only if some target answers. Otherwise the filter would keep only
+        // failing targets, or no targets, and the check would still fail.
         Changes::Targets => found.has_answers,
         Changes::Url => found.has_targets,
         Changes::Samples | Changes::Label(_) | Changes::UnknownLabels => false,
@@ -266,8 +266,8 @@ fn belongs_to_metric(series: &str, metric: &str) -> bool {
     series.strip_prefix(metric).is_some_and(|rest| ["", "_bucket", "_sum", "_count", "_total"].contains(&rest))
 }
 
-/// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
-/// itself.
+/// A monitor's targets that have never been scraped successfully, each with the reason. If the monitor has no targets,
+/// the only entry is the monitor's own name.
 fn unscraped(response: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
     let targets = monitor_targets(response, monitor);
     if targets.is_empty() {

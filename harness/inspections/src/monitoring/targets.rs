@@ -1,5 +1,5 @@
 //! Builds Prometheus configuration from ServiceMonitors, PodMonitors and PrometheusRules, as the Prometheus Operator
-//! does, and from pod annotations, as the usual configuration without an operator does. Pure.
+//! does. Also finds targets by their `prometheus.io/*` pod annotations, as is usual without the operator. Pure.
 //!
 //! Prometheus applies the `relabelings` of monitors, so the targets here include those that it will drop.
 
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Short, so that scrape results are available within seconds.
+/// The scrape and evaluation interval. It is short, so that results are available within seconds.
 const INTERVAL: &str = "5s";
 
 /// An address that Prometheus scrapes, with the labels added to its metrics.
@@ -65,8 +65,8 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
     by_services.chain(by_pods).collect()
 }
 
-/// The settings of a monitor that are left out here and can decide whether a scrape succeeds,
-/// such as credentials and limits.
+/// The settings of a monitor that Gauntlet does not implement, and that can decide whether a scrape succeeds. Examples
+/// are credentials and limits.
 pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
     const KNOWN_MONITOR_FIELDS: [&str; 7] = [
         "selector",
@@ -144,14 +144,15 @@ fn target(
     }
 }
 
-/// The labels that the operator copies from service discovery before the rules of the monitor: `container`, those of
-/// `targetLabels` and `podTargetLabels`, and `job` from `jobLabel`. Later ones replace earlier ones.
+/// The labels that the operator copies from service discovery before it applies the monitor's relabelings: `container`,
+/// the labels listed in `targetLabels` and `podTargetLabels`, and `job` from `jobLabel`. If a name occurs twice, the
+/// later value wins.
 fn copied_labels(monitor: &Manifest, discovered: &[(String, String)]) -> Vec<(String, String)> {
     let spec = &monitor.object["spec"];
     let mut sources = vec![("container".to_owned(), "pod_container_name".to_owned())];
     for (field, role) in [("targetLabels", "service"), ("podTargetLabels", "pod")] {
         let names = list(spec, field).filter_map(Value::as_str).map(discovery::label_name);
-        // The operator sets these two afterwards.
+        // The operator overwrites `job` and `endpoint` afterwards, so copying them has no effect.
         let names = names.filter(|name| !matches!(name.as_str(), "job" | "endpoint"));
         sources.extend(names.map(|name| (name.clone(), format!("{role}_label_{name}"))));
     }
@@ -271,10 +272,11 @@ pub fn configuration(targets: &[Target], rules: &str) -> Value {
     json!({"global": global, "rule_files": [rules], "scrape_configs": scrapes.collect::<Vec<Value>>()})
 }
 
-/// Copies of the targets with unreachable addresses. A last relabeling sets them, since earlier ones may read or
-/// replace the address.
+/// Copies of the targets, with unreachable addresses. Each address is set by an extra relabeling rule at the end,
+/// because the monitor's own rules may read or replace the original address.
 pub fn gone(targets: &[Target]) -> Vec<Target> {
-    // The discard port, on which nothing listens in a harness pod. Addresses must differ, or the targets are merged.
+    // Port 9 is the discard port, on which nothing listens in Gauntlet's pod. Each target needs its own address,
+    // because Prometheus merges identical targets.
     let mut gone = targets.to_vec();
     for (target, n) in gone.iter_mut().zip(1..) {
         let address = format!("127.0.{}.{}:9", n / 250, n % 250 + 1);
@@ -300,7 +302,7 @@ pub fn rules(objects: &[Value]) -> Value {
 }
 
 /// The rules without `interval` and `for`, so that they are evaluated at the scrape interval and fire immediately. The
-/// `for` duration is checked by replay.
+/// `waits` module checks the `for` duration separately.
 pub fn without_waiting(rules: &Value) -> Value {
     let mut rules = rules.clone();
     for group in rules["groups"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {

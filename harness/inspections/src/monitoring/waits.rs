@@ -1,5 +1,5 @@
-//! Checks an alert's `for` duration: `promtool` replays its cause in simulated time against the deployed rules. It
-//! needs no cluster, so it runs on this machine.
+//! Checks an alert's `for` duration. `promtool` evaluates the deployed rules in simulated time, on series that are
+//! healthy at first and then show the alert's cause. `promtool` needs no cluster, so it runs on this machine.
 
 use super::cause::{Example, examples, loss_of, near_limit, seconds};
 use gauntlet_cluster::host::programs;
@@ -39,12 +39,13 @@ const EVALUATED_EVERY: u64 = 60;
 /// How many seconds late an alert may fire, since rules are evaluated periodically.
 const MAX_DELAY: u64 = 300;
 
-/// Comments that mark each query; `promtool` repeats them in its output.
+/// PromQL comments that are appended to the test queries. `promtool` prints a failed query with its comment, which
+/// shows which query failed.
 const SILENT: &str = "# silent while all is well";
 const WAITS: &str = "# waits";
 const FIRES: &str = "# fires";
 
-/// Judges one alert with the rules of the deployment. `targets` are those of a running Prometheus, if known.
+/// Checks one alert against the deployment's rules. `targets` are the active targets of a running Prometheus, if known.
 ///
 /// # Errors
 /// The files for `promtool` cannot be written, or it does not start or exit.
@@ -96,7 +97,8 @@ impl Times {
     }
 }
 
-/// The longest range in an expression, in seconds: `rate(errors[5m])` reacts to its cause gradually.
+/// The longest range in an expression, in seconds. The replay must allow for this time, because an expression such as
+/// `rate(errors[5m])` reacts to a change only gradually.
 fn longest_range(expression: &str) -> u64 {
     let ranges = expression.split('[').skip(1).filter_map(|rest| seconds(rest.split([']', ':']).next()?.trim()));
     ranges.max().unwrap_or_default()

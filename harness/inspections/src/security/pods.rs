@@ -3,7 +3,8 @@
 //! root file system, and have no Kubernetes API token. A second ephemeral container, with the inspected container's
 //! user and privileges, attempts the forbidden actions, since the original image may have no program that can.
 //!
-//! Manifests only request these settings, and a setting in one place may be overridden in another.
+//! Reading the manifests is not enough: they only request these settings, and a setting in one place may be overridden
+//! in another.
 //!
 //! - `jobs`: the pod that is inspected for a Job or CronJob
 
@@ -55,13 +56,14 @@ findings! {
     NoPodSecurityPromised = "no-pod-security-promised" => "the contract has no promise about pod security";
 }
 
-/// Ephemeral containers cannot be removed. They exit after this many seconds, which is longer than needed.
+/// Ephemeral containers cannot be removed, so they exit by themselves after this many seconds. An inspection takes less
+/// time than that.
 const LIVES_FOR: u64 = 360;
 
-/// Many containers start at the same time.
+/// How long a container may take to start. The limit is generous, because many containers start at the same time.
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
-/// Nodes with this annotation may filter system calls of containers that did not request it.
+/// On nodes with this annotation, a container may run under a seccomp filter even if it did not request one.
 const NODE_FILTER_ANNOTATION: &str = "gauntlet.dev/filters-system-calls";
 
 pub struct SecurityPods;
@@ -125,7 +127,7 @@ impl SecurityPods {
     }
 }
 
-/// The result for a workload, and whether the pod that was created for it, if any, is gone.
+/// Inspects a workload. Returns the check's result, and the result of deleting the idle pod if one was created.
 async fn inspect_workload(
     ctx: &InspectionContext,
     promised: Promised<'_>,
@@ -214,12 +216,12 @@ struct InspectedContainer {
     container: String,
     /// The name of the inspecting ephemeral container.
     inspector: String,
-    /// Where its pod mounts a token for the Kubernetes API, at whatever path.
+    /// The path at which the container mounts a Kubernetes API token, if it mounts one.
     token: Option<String>,
     security: SecurityContext,
 }
 
-/// The containers of a pod that run, sidecars among them.
+/// The running containers of a pod, including sidecars.
 ///
 /// # Errors
 /// The containers share a process namespace, so their processes cannot be distinguished.
@@ -256,10 +258,10 @@ fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext>
     containers.find(|spec| spec.name == container)?.security_context.as_ref()
 }
 
-/// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged
-/// container, which is never copied.
+/// A `securityContext` with the user of `process` and the privileges of its container. Returns `None` if that container
+/// is privileged, because Gauntlet never adds a privileged container here.
 fn same_privileges(container_level: &SecurityContext, process: &Process) -> Option<Value> {
-    // The effective ids, which the image or the program may have chosen.
+    // Index 1 holds the effective id. It may differ from the manifests, since the image or the program can choose it.
     let user = *process.users.get(1)?;
     let group = *process.groups.get(1)?;
     (container_level.privileged != Some(true)).then(|| {

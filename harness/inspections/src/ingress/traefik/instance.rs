@@ -9,7 +9,7 @@ use serde_json::Value;
 /// The API group of early Traefik releases, which v3 does not support.
 const LEGACY_GROUP: &str = "traefik.containo.us";
 
-/// A Traefik's settings; unknown unless the deployment includes it.
+/// The settings of the deployment's Traefik. If the manifests do not include Traefik, defaults are assumed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Instance {
     pub namespace: String,
@@ -23,7 +23,8 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// The deployment's Traefik, or else one with the namespace and labels of the Helm chart.
+    /// Reads the Traefik in the manifests. If there is none, assumes the namespace and labels that Traefik's Helm chart
+    /// usually has.
     pub fn from_manifests(manifests: &Manifests<'_>) -> Self {
         let found = manifests.workloads.iter().find_map(Self::from_workload);
         let labels = [("app.kubernetes.io/name".to_owned(), "traefik".to_owned())].into();
@@ -51,7 +52,7 @@ impl Instance {
         })
     }
 
-    /// Whether it reads objects of that API group.
+    /// Whether this Traefik release supports the API group of `object`.
     pub fn knows(&self, object: &Manifest) -> bool {
         object.group() != LEGACY_GROUP || self.release.is_none_or(|release| release < 3)
     }
@@ -73,7 +74,7 @@ impl Instance {
         Err(format!("Traefik has none of its entry points, only {}", self.entry_points.join(", ")))
     }
 
-    /// The rule syntax, if it is not the current one.
+    /// The `ruleSyntax` that routers need: `v2` for a Traefik before v3, and `None` if the default syntax applies.
     pub fn rule_syntax(&self) -> Option<&'static str> {
         self.release.is_some_and(|release| release < 3).then_some("v2")
     }

@@ -1,5 +1,6 @@
-//! Requests IngressRoutes through Gauntlet's own Traefik, which has the namespace and labels of the deployment's. A pod
-//! must answer, and CORS and rate limit middlewares must behave as intended.
+//! Sends requests to the routes of IngressRoutes. The requests go through a Traefik that Gauntlet starts, with the same
+//! namespace and labels as the deployment's Traefik. A pod must answer on each route, and CORS and rate limit
+//! middlewares must behave as intended.
 //!
 //! - `instance`: the deployment's Traefik
 //! - `table`: the routing table built from its custom resources
@@ -121,7 +122,8 @@ fn remark_on_untested(ctx: &InspectionContext, rules: &[Rule]) {
     }
 }
 
-/// A check of an IngressRoute, under the promise that the contract has for it.
+/// Creates a check of an IngressRoute. The check belongs to the contract's promise for that IngressRoute, or to the
+/// built-in check if there is no such promise.
 fn check(ctx: &InspectionContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
     object_check(ctx, (ROUTE, route), subject, name, built_in_check::INGRESS_ROUTES)
 }
@@ -176,7 +178,8 @@ impl IngressRoute<'_> {
         }
     }
 
-    /// Records a result, unless a setting of the route that was left out could change it.
+    /// Records a result. The check is recorded as skipped instead if the route has a setting that Gauntlet's Traefik
+    /// omits and that could change the result.
     fn record(&self, result: CheckResult) {
         let settings = self.rules.iter().flat_map(|rule| rule.unimplemented.clone());
         self.ctx.record(qualified(result, "the deployment's Traefik", settings));

@@ -11,7 +11,8 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The last middleware in the chain, so that only responses from a Service carry its header.
+/// The name of a middleware that adds the response header `X-Upstream`. It comes last in every chain, so only responses
+/// from a Service have that header, and responses from other middlewares do not.
 const FROM_SERVICE: &str = "from-service";
 
 /// The middlewares that Gauntlet's Traefik omits. They require credentials, restrict the source address, call other
@@ -52,7 +53,7 @@ pub struct Rule {
     pub status: RuleStatus,
     /// The namespaces and names of its middlewares.
     pub middlewares: Vec<(String, String)>,
-    /// Its settings that are left out and can change how it answers.
+    /// The rule's settings that Gauntlet's Traefik omits, and that could change the response.
     pub unimplemented: Vec<Setting>,
 }
 

@@ -109,7 +109,8 @@ fn without_sleep(pod: &Pod) -> Option<String> {
     lacking.map(|status| status.name.clone())
 }
 
-/// The `spec` of an idle pod from that of a template. Init containers become regular ones, so that they are inspected.
+/// Builds the `spec` of an idle pod from a pod template's `spec`. Init containers become regular containers, so that
+/// they keep running and can be inspected.
 fn idle(template: &Value, agent_image: &str) -> Value {
     // Only these volumes can hold a token.
     let may_hold_token = |volume: &&Value| volume["projected"].is_object() || volume["secret"].is_object();
@@ -128,8 +129,8 @@ fn idle(template: &Value, agent_image: &str) -> Value {
     spec
 }
 
-/// A container that only waits. It keeps its image if that determines its user or group. Otherwise it runs the agent,
-/// since the image may have no `sleep`.
+/// Builds a container that only waits. If the original image determines the user or group, the container runs `sleep`
+/// in that image. Otherwise it runs Gauntlet's agent image, since the original image may have no `sleep`.
 fn idle_container(container: &Value, pod_security: &Value, agent_image: &str) -> Value {
     let is_set = |field: &str| !container["securityContext"][field].is_null() || !pod_security[field].is_null();
     let mut idle = only(container, &["name", "image", "imagePullPolicy", "securityContext"]);
