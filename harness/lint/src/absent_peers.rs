@@ -32,8 +32,8 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Buil
     let dead_rules = list(spec, "ingress").filter(|rule| matches_no_pod(lint, policy.namespace(), rule));
     let problems = dead_rules.filter_map(|rule| {
         let closed: Vec<Problem> = selected.iter().filter_map(|pods| closed_by(lint, rule, pods)).collect();
-        // A warning about a namespace-wide rule, such as one for monitoring, needs all selected pods to be closed. If
-        // only a few are closed, the cause is that they lack a rule of their own.
+        // For a namespace-wide rule, such as one for monitoring, warn only if all selected pods are unreachable. If
+        // only some are unreachable, the real cause is that those pods lack a rule of their own.
         let is_cause = is_specific(&spec["podSelector"]) || closed.len() == selected.len();
         closed.into_iter().find(|problem| is_cause || !problem.is_warning)
     });
@@ -73,7 +73,7 @@ fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<P
     })
 }
 
-/// The TCP ports to which Services send, and then those that containers declare.
+/// The pods' TCP ports: first the target ports of their Services, then the ports that their containers declare.
 fn served_ports<'a>(lint: &Lint<'a, '_>, pods: &Pods<'a>) -> Vec<u64> {
     let service_ports = lint.service_ports(pods).into_iter().filter(|port| is_tcp(port));
     let declared = pods.declared_ports().filter(|port| is_tcp(port)).map(|port| &port["containerPort"]);
@@ -99,7 +99,7 @@ fn is_absent_peer(lint: &Lint<'_, '_>, policy_namespace: &str, peer: &Value) -> 
     if lint.pods.iter().all(|pods| pods.namespace != namespace) {
         return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
     }
-    // A label such as `db-client: "true"` is for clients that come later.
+    // An opt-in label such as `db-client: "true"` is meant for clients that are deployed later.
     let is_opt_in_label =
         selector["matchLabels"].as_object().is_some_and(|labels| labels.values().any(|value| value == "true"));
     let may_be_created_later = || {

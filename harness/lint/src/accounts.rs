@@ -21,7 +21,7 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(BuiltInChe
     if !lint.is_unused(&account.object["metadata"]) || binding_count(account.name()) <= binding_count("default") {
         return vec![];
     }
-    // A long-lived token is for a client outside of the cluster.
+    // An account with a long-lived token Secret is probably used by a client outside the cluster.
     let is_account_token = |secret: &Manifest| {
         secret.object["metadata"]["annotations"]["kubernetes.io/service-account.name"] == account.name()
     };

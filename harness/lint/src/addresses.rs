@@ -7,8 +7,8 @@ use gauntlet_core::manifests::workload::Workload;
 use regex::{Regex, escape};
 
 impl<'a> Lint<'a, '_> {
-    /// A `serviceName` whose Service is missing. Many charts do this; it is an error only if the manifests use the
-    /// pods' DNS names.
+    /// Reports a StatefulSet whose `serviceName` names a missing Service. Many charts have this flaw without harm, so
+    /// it is reported only if the manifests use the pods' DNS names.
     pub(super) fn governing_service(&self, stateful_set: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let governing = stateful_set.object["spec"]["serviceName"]
             .as_str()

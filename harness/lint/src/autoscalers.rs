@@ -83,8 +83,8 @@ impl<'a> Lint<'a, '_> {
         })
     }
 
-    /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later
-    /// one.
+    /// Reports a conflict if an earlier autoscaler in the manifests scales the same workload. The later autoscaler gets
+    /// the finding, because KEDA also rejects the later of a ScaledObject and another autoscaler.
     fn conflicting_autoscaler(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         let mut earlier_manifests =
             self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
@@ -104,8 +104,8 @@ impl<'a> Lint<'a, '_> {
             return vec![];
         }
         let namespace = scaled.namespace();
-        // Like the Secrets that they name, TriggerAuthentications may all come from elsewhere; cluster-wide ones
-        // usually do.
+        // If the namespace has no TriggerAuthentication at all, assume that they are deployed separately, as their
+        // Secrets often are. ClusterTriggerAuthentications are usually deployed separately, so they are never checked.
         let namespace_has_authentications =
             self.manifests.by_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
         let references = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
@@ -124,7 +124,8 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Misspelt time zones in cron triggers. A name that resembles no known zone may be newer than Gauntlet's list.
+/// Reports misspelt time zones in cron triggers. A name that resembles no known zone is not reported, since it may be
+/// newer than Gauntlet's list of zones.
 fn unknown_zones(scaled: &Manifest) -> Vec<Problem> {
     let cron = list(&scaled.object["spec"], "triggers").filter(|trigger| trigger["type"] == "cron");
     let zones: BTreeSet<&str> = cron.filter_map(|trigger| trigger["metadata"]["timezone"].as_str()).collect();
@@ -145,7 +146,8 @@ fn takes_over(scaled: &Manifest, other: &Manifest) -> bool {
     scaled.object["metadata"]["annotations"][TRANSFER] == "true" && *adopted_name == other.name()
 }
 
-/// Invalid replica counts of a ScaledObject. For a ScaledJob, KEDA caps the minimum at the maximum.
+/// A finding if KEDA would reject the replica counts of a ScaledObject. A ScaledJob gets no finding, since KEDA just
+/// lowers its minimum to its maximum.
 fn refused_counts(scaled: &Manifest) -> Option<Finding> {
     let max_replicas = scaling(scaled)?["maxReplicas"].as_u64()?;
     let count = |key: &str| scaled.object["spec"][key].as_u64();
@@ -153,7 +155,8 @@ fn refused_counts(scaled: &Manifest) -> Option<Finding> {
     if let Some(min_replicas) = min_replicas.filter(|min_replicas| *min_replicas > max_replicas) {
         return Some(Finding::from(MinimumAboveMaximum { least: min_replicas, most: max_replicas }));
     }
-    // If the minimum is explicitly 0, KEDA compares the idle count with 1, the count once a trigger is active.
+    // If the minimum is explicitly 0, KEDA compares the idle count with 1 instead, since an active trigger scales to at
+    // least one replica.
     let active = min_replicas.map_or(0, |min_replicas| min_replicas.max(1));
     let idle = count("idleReplicaCount").filter(|idle| *idle >= active)?;
     Some(Finding::from(IdleNotBelowMinimum { idle, least: min_replicas.unwrap_or(0) }))

@@ -97,8 +97,8 @@ fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Probl
     })
 }
 
-/// Reports a selected workload that does not use the Service's target ports, if another selected workload declares them
-/// and runs a different program.
+/// Reports a workload that the Service probably selects by accident. Such a workload does not use the Service's target
+/// ports, and runs a different program than the selected workload that does use them.
 fn unrelated_workload(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
     let declares = |workload: &Workload<'_>| {
         workload

@@ -1,5 +1,6 @@
-//! Addresses that lead to no Service or port, and calls that NetworkPolicies block. They are errors if the call is
-//! certainly needed and certainly fails. Otherwise they are warnings: a program may never use a setting.
+//! Finds addresses that lead to no Service or port, and calls that NetworkPolicies block. A finding is an error if the
+//! call is certainly needed and certainly fails. Otherwise it is a warning, since the program may never use the
+//! address.
 
 use super::causes::Cause;
 use super::creators::Wanted;
@@ -190,7 +191,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether a policy selects by labels that differ among the pods of a StatefulSet.
+/// Whether a policy selects by labels that differ among the pods of a StatefulSet, such as the pod's name or index.
 pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
     let text = policy.object["spec"].to_string();
     SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))

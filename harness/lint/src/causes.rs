@@ -17,8 +17,8 @@ pub(crate) enum Cause {
     Egress { rules: String, target: String },
 }
 
-/// Keeps the gravest finding of each cause, and names the objects of the others in its message. Findings against
-/// different built-in checks stay apart, since a whole built-in check can be expected to fail.
+/// Keeps the most severe finding of each cause, and lists the other affected objects in its message. Errors of
+/// different built-in checks are not merged, because `--expect-failure` may cover one of the checks and not the other.
 pub fn one_per_cause(findings: Vec<LintFinding<'_>>) -> Vec<LintFinding<'_>> {
     let mut numbered: Vec<(usize, LintFinding<'_>)> = findings.into_iter().enumerate().collect();
     numbered.sort_by_key(|(_, finding)| finding.problem.is_warning);

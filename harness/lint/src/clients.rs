@@ -7,7 +7,7 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
-/// Parts of the names of kinds that send traffic to Services.
+/// An object sends traffic to Services if its kind contains one of these words.
 const FORWARDERS: [&str; 6] = ["Ingress", "Route", "VirtualService", "HTTPProxy", "WebhookConfiguration", "APIService"];
 
 impl<'a> Lint<'a, '_> {
@@ -28,7 +28,8 @@ impl<'a> Lint<'a, '_> {
         self.forwarder(service, port).or_else(caller)
     }
 
-    /// A route or a webhook that leads to the Service, or to this one of its ports.
+    /// Finds a route or a webhook that sends traffic to the Service. If `port` is given, only traffic to that port
+    /// counts.
     pub(super) fn forwarder(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
         let mut all =
             self.manifests.all.iter().filter(|manifest| FORWARDERS.iter().any(|kind| manifest.kind().contains(kind)));

@@ -24,7 +24,7 @@ findings! {
         );
 }
 
-/// A variable as Kubernetes and shells write it.
+/// Matches a reference to a variable: `$(NAME)` in Kubernetes, and `${NAME}` or `$NAME` in a shell.
 static VARIABLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$(?:\((\w+)\)|\{(\w+)\}|(\w+))").expect("it is a pattern"));
 
@@ -109,7 +109,8 @@ fn awaited(container: &Value) -> Vec<Awaited> {
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
     // Options such as `--connect-timeout` limit a single attempt, and do not end the loop.
     let without_timeout_options = script.replace("-timeout", "");
-    // A proxy responds even for names that do not exist.
+    // With a proxy variable such as `HTTP_PROXY`, the loop may end anyway: a proxy responds even for names that do not
+    // exist.
     let is_proxy =
         |variable: &Value| variable["name"].as_str().is_some_and(|name| name.to_ascii_lowercase().ends_with("_proxy"));
     if LOOP_EXITS.iter().any(|end| without_timeout_options.contains(end)) || list(container, "env").any(is_proxy) {
@@ -133,7 +134,7 @@ pub(super) fn with_variables(script: &str, variables: &BTreeMap<String, String>)
     VARIABLE.replace_all(script, filled_in).into_owned()
 }
 
-/// The target of a command that fails until that target responds.
+/// The host and port that a command such as `nc`, `curl` or `nslookup` tests. Returns `None` for any other command.
 fn target_of(command: &[&str]) -> Option<Awaited> {
     let end = command.iter().position(|word| word.contains(['<', '>'])).unwrap_or(command.len());
     let (program, arguments) = command[..end].split_first()?;

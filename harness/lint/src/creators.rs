@@ -13,17 +13,18 @@ use serde_json::Value;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Creator {
-    /// The cluster has objects of its own in this namespace.
+    /// This is a system namespace, such as `kube-system`, in which the cluster creates objects itself.
     Cluster { namespace: String },
     /// This role, such as `Role launcher`, lets a service account create the object.
     Role { role: String },
     /// The operator of this custom resource, such as `Kafka events`, is not in the manifests.
     Operator { resource: String },
-    /// This application of the same cluster was not read in full.
+    /// This other application on the same cluster may define the object: lint could not read all of its manifests.
     Unread { application: String },
     /// The selector has labels that operators or the pods themselves set.
     Labels,
-    /// The chart has one program, which calls others that are installed separately.
+    /// Another Helm release may supply the Service: this chart runs a single program, and the programs that it calls
+    /// are installed separately.
     Release,
 }
 
@@ -54,7 +55,8 @@ impl<'w> Wanted<'w> {
         Self { kind: "Pod", namespace, names: values.filter_map(Value::as_str).collect() }
     }
 
-    /// The API groups and resources whose creation results in such an object.
+    /// The API groups and resources through which such an object can be created. For example, creating a Deployment
+    /// creates pods.
     fn resources(&self) -> &'static [(&'static str, &'static [&'static str])] {
         match self.kind {
             "Pod" => &[
@@ -136,8 +138,9 @@ impl<'a> Lint<'a, '_> {
         Some(Creator::Role { role: kind_and_name(role) })
     }
 
-    /// What may create pods that match the selector of `from`. Returns `None` if the selector is evidently meant for a
-    /// workload in the manifests: one that is named like `from` and whose pods have one of the selector's values.
+    /// Finds what may create pods that match the selector of `from`. Returns `None` if the selector is evidently meant
+    /// for a workload in the manifests. That is the case if the workload has the same name as `from`, and its pods have
+    /// one of the selector's label values.
     pub(super) fn creator_of_pods(&self, from: &Manifest, selector: &Value) -> Option<Creator> {
         let wanted = Wanted::selected(from.namespace(), selector);
         let mut workloads = self.manifests.workloads.iter();
@@ -180,7 +183,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// What may supply the missing object, as a clause.
+/// Describes the creator as a clause that follows "unless" in a message.
 pub(super) fn supplies(creator: &Creator) -> String {
     match creator {
         Creator::Cluster { namespace } => format!("the cluster supplies that in {namespace}"),

@@ -1,4 +1,5 @@
-//! Leader election without rights on Leases: the pods are ready, and none of them ever does its work.
+//! Finds workloads that use leader election but lack RBAC permissions on Leases. Their pods become ready, but no pod
+//! becomes the leader, so no work is done.
 //!
 //! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate must get, create and update a
 //! Lease.
@@ -20,11 +21,11 @@ findings! {
         );
 }
 
-/// Endings of the keys of settings that turn the election on.
+/// A setting turns leader election on if its key ends with one of these strings.
 const SWITCHES: [&str; 5] =
     ["leaderelect", "leaderelection", "leaderelectenabled", "leaderelectionenabled", "leaderelectionenable"];
 
-/// An option or a variable.
+/// A command-line option, an environment variable, or an entry of a configuration file.
 struct Setting {
     name: String,
     /// The letters of the setting's name, in lower case.
@@ -118,8 +119,8 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
     found
 }
 
-/// The bindings of the workload's account. A workload without a namespace is assumed to be in the namespace that
-/// bindings give for its account.
+/// The role bindings of the workload's ServiceAccount. If the workload states no namespace, every binding with a
+/// subject of that name counts, whatever the subject's namespace.
 fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> Vec<&'a Manifest> {
     let mut found = rights::bindings(lint.manifests, workload.namespace, account);
     if workload.manifest.stated_namespace().is_none() {
@@ -130,7 +131,8 @@ fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> 
     found
 }
 
-/// Whether a binding may apply where the Lease is. By default that is the pod's namespace, or `kube-system`.
+/// Whether a binding may apply in the Lease's namespace. If no setting names that namespace, the Lease is assumed to be
+/// in the pod's namespace or in `kube-system`.
 fn reaches(binding: &Manifest, workload: &Workload<'_>, lease_namespace: Option<&str>) -> bool {
     if binding.kind() == "ClusterRoleBinding" {
         return true;

@@ -2,7 +2,8 @@
 //! check](gauntlet_core::built_in_check): there are no style rules. The caller supplies the results of the API server's
 //! validation.
 //!
-//! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
+//! To add a rule, write a module with its findings and add a line to the function `rules`. See
+//! `docs/contributing/adding-a-lint-rule.md`.
 
 mod absent_peers;
 mod accounts;
@@ -149,8 +150,8 @@ pub struct Problem {
     pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
-    /// Whether the problem is harmless, or not shown to be harmful by the manifests. Warnings fail only with
-    /// `--strict`.
+    /// Whether the problem is only a warning: it is harmless, or the manifests do not prove that it does harm. Warnings
+    /// fail only with `--strict`.
     pub is_warning: bool,
     cause: Option<Cause>,
 }
@@ -165,7 +166,7 @@ impl Problem {
         Self { is_warning: true, ..Self::new(about, kind) }
     }
 
-    /// An error if the manifests show its effect, and otherwise a warning.
+    /// Makes the problem an error if `has_effect` is true, and a warning otherwise.
     fn error_if(self, has_effect: bool) -> Self {
         Self { is_warning: !has_effect, ..self }
     }
@@ -195,7 +196,8 @@ impl Problem {
         !self.kind.is::<Unchecked>()
     }
 
-    /// The namespace in which the missing object exists, if the referring object specifies none.
+    /// For a missing object: another namespace that has an object of that kind and name. It is set only if the
+    /// referring object states no namespace.
     pub fn namespace(&self) -> Option<&str> {
         self.kind.values.get("namespace").filter(|_| self.kind.is::<MissingObject>())?.as_str()
     }
@@ -213,7 +215,7 @@ const SET_BY_CONTROLLERS: [&str; 5] =
 /// The index and error message of each object that an API server rejects. An error if no API server was available.
 pub type Refusals = Result<Vec<(usize, String)>, Error>;
 
-/// The refusals among these answers.
+/// Extracts the rejected objects from the API server's validation results.
 ///
 /// # Errors
 /// No API server could be asked.
@@ -231,7 +233,7 @@ pub struct Findings<'a> {
     pub unchecked: Vec<LintFinding<'a>>,
 }
 
-/// Everything that can be found without a cluster. `refused` is what an API server has refused of these manifests.
+/// Runs all lint rules. `refused` has the index and error message of each manifest that an API server has rejected.
 pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)], needs_of: NeedsOf) -> Findings<'a> {
     all_findings(manifests, refused, needs_of, None)
 }
@@ -330,14 +332,14 @@ pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Find
     manifests.by_kind("Service").filter_map(closed).collect()
 }
 
-/// The rules for one of these verbs on one of these resources, if the manifest is a role.
+/// The RBAC rules of a Role or ClusterRole that allow one of `verbs` on one of `resources`. Other kinds have none.
 fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
     let is_role = ["Role", "ClusterRole"].contains(&role.kind());
     let is_for = move |rule: &&Value| has_any(rule, "resources", resources) && has_any(rule, "verbs", verbs);
     list(&role.object, "rules").filter(move |rule| is_role && is_for(rule))
 }
 
-/// Whether a name is `other`, or continues it after a hyphen.
+/// Whether `name` equals `other`, or starts with `other` and a hyphen. For example, `db-primary` is named after `db`.
 fn is_named_after(name: &str, other: &str) -> bool {
     name.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
@@ -372,11 +374,11 @@ fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
     manifests.all.iter().filter_map(template_pods).collect()
 }
 
-/// What a rule sees besides its object.
+/// The context that every rule gets in addition to the object that it checks.
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
     pods: Vec<Pods<'a>>,
-    /// Everything that runs pods, also without labels.
+    /// All workloads, including those whose pods have no labels.
     workloads: Vec<Workload<'a>>,
     servers: Vec<Server<'m>>,
     /// The applications of the cluster whose objects are not all known. `None` when linting a single application.
@@ -452,9 +454,9 @@ fn missing_port(reference: Reference, service: String, port: String) -> Problem 
 pub enum Reference {
     /// The referring object's pods need the target.
     Pods,
-    /// A Secret is for the token of this account.
+    /// A token Secret belongs to the target, which is a ServiceAccount.
     Token,
-    /// A binding has this role.
+    /// A role binding grants the target, which is a role.
     Binding,
     /// A webhook calls the target.
     Webhook,

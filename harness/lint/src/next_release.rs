@@ -46,8 +46,8 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Pro
     problems
 }
 
-/// A replica count that overrides the autoscaler's whenever it is applied, unless the deployment tool is
-/// set to ignore it.
+/// Reports a workload that sets `replicas` and also has an autoscaler. Each apply then resets the autoscaler's replica
+/// count, unless the deployment tool is configured to ignore the field.
 pub(super) fn fixed_replicas(workload: &Workload<'_>) -> Option<(BuiltInCheck, Problem)> {
     let replicas = workload.scaled_from.and(workload.manifest.object["spec"]["replicas"].as_u64())?;
     Some((SCALES, Problem::warning("replicas", ReplicasBesideAutoscaler { replicas })))

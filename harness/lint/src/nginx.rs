@@ -68,7 +68,8 @@ pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, Finding> {
     }
 }
 
-/// Host paths already used by an earlier Ingress in any namespace. Canaries share theirs on purpose.
+/// Reports each host and path of `ingress` that `earlier` already defines, even in another namespace. Canary Ingresses
+/// are exempt, since they repeat the paths of another Ingress on purpose.
 pub fn duplicate_paths(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     let is_canary =
         |ingress: &Manifest| ingress.object["metadata"]["annotations"][format!("{ANNOTATIONS}canary")] == "true";
