@@ -1,5 +1,5 @@
-//! Stubs that only listen on ports, for unavailable images, if the user asks for them. The stubs are written into the
-//! contract's `images`, which cluster providers apply.
+//! Replaces unavailable images with stubs that only listen on ports, if the user asks for stubs. The stubs are written
+//! into the contract's `images`, which cluster providers apply.
 
 use super::stores;
 use super::undecided::undecided;

@@ -1,4 +1,4 @@
-//! Workloads as a contract lists them.
+//! Builds the entries of a contract's `workloads` list from the manifests.
 
 use super::row::Row;
 use super::stores::candidate;

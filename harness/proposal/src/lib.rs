@@ -1,16 +1,16 @@
-//! A contract proposed from manifests, for a person to confirm. It omits the [built-in
-//! checks](gauntlet_core::built_in_check) of every deployment, which runs judge anyway. Everything that it adds is
-//! marked `unconfirmed: true`: promises, example limits, and the network with its peers and rows. Such entries are
-//! checked and reported, but do not affect the verdict.
+//! Proposes a contract from manifests, for a person to confirm. The proposal omits the
+//! [built-in checks](gauntlet_core::built_in_check), since every run performs them anyway. Its promises, example limits
+//! and network entries are marked `unconfirmed: true`. Such entries are checked and reported, but do not affect the
+//! verdict.
 //!
 //! - [`inventory`], [`pdbs`]: workloads; the quorums that PDBs imply
-//! - [`stores`]: data stores that their kinds recognise, and their quorums
+//! - [`stores`]: the data stores that are recognised in the manifests, and their quorums
 //! - [`network`]: NetworkPolicies as rows of a table
 //! - [`images`]: the stubs that `--stubs` adds
 //! - [`needs`]: objects that the manifests use but do not define; [`generated`]: values for such Secrets
 //! - [`definitions`]: definitions for third-party kinds
 //! - [`row`]: how an entry is written
-//! - [`model`]: what a run tests: the same entries, unwritten, with the contract laid over them
+//! - [`model`]: what a run tests: the user's contract, completed in memory with entries inferred from the manifests
 
 mod definitions;
 mod generated;
@@ -54,11 +54,11 @@ pub struct Source<'a> {
     pub overlay: &'a str,
     /// The overlay, relative to the contract.
     pub path: &'a str,
-    /// A chart's files of values, relative to the contract.
+    /// The values files of a Helm chart, relative to the contract.
     pub values: &'a [String],
     /// The path for definitions of third-party kinds, relative to the contract.
     pub definitions: &'a str,
-    /// What the overlay needs in order to render.
+    /// The kustomize load restrictor with which the overlay renders.
     pub restrictor: LoadRestrictor,
 }
 
@@ -76,7 +76,7 @@ pub struct Proposal {
 /// The JSON schema of contracts, which a proposal expects in its directory.
 pub const SCHEMA_FILE: &str = "system.schema.json";
 
-/// The promise that quorums refer to.
+/// The id of the promise about node drains, which proposed quorums belong to.
 const DRAIN: &str = "drain";
 
 /// The number of workloads. Without any, nothing can be proposed.
@@ -84,7 +84,8 @@ pub fn workloads(manifests: &[Manifest]) -> usize {
     Manifests::new(manifests).workloads.len()
 }
 
-/// Object counts for the kinds that get no proposal because every run judges them without a contract.
+/// Counts the objects of each kind that every run checks even without a contract. A proposal has no entries for these
+/// kinds.
 pub fn judged_without_contract(manifests: &[Manifest]) -> BTreeMap<&str, usize> {
     const KINDS: [&str; 7] = [
         "GRPCRoute",
@@ -176,7 +177,8 @@ fn promise(id: &str, says: &str) -> Row {
     Row::new("").with("id", id).with("says", says).with("unconfirmed", true)
 }
 
-/// The workload entries. Ports are included only for store clients and the network table.
+/// The workload entries. An entry lists ports only if they are needed: by the clients of a store, or by the network
+/// table.
 fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool, sections: &[Section]) -> Vec<Row> {
     let row = |workload: &Workload<'a>| inventory::row(workload, manifests, has_network, sections);
     let usable = manifests.workloads.iter().map(row);

@@ -95,7 +95,7 @@ pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
     missing.into_iter().map(|missing| secret(manifests, missing)).collect()
 }
 
-/// The keys that are needed of a Secret.
+/// The keys of a Secret that pods or Ingresses need.
 pub fn secret_keys<'a>(manifests: &Manifests<'a>, secret: NamespacedName<'_>) -> BTreeSet<&'a str> {
     used_secrets(manifests).into_iter().filter(|(name, _)| *name == secret).flat_map(|(_, (_, keys))| keys).collect()
 }

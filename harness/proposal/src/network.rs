@@ -23,9 +23,9 @@ pub struct Proposed {
     peers: Peers,
     ingress: Vec<Row>,
     egress: Vec<Row>,
-    /// Rows for rules that were not understood; they deny nothing.
+    /// Rows for rules that Gauntlet could not translate. Traffic that these rows cover is not expected to be denied.
     open: Vec<Row>,
-    /// Parts of policies that have no row: the policy, and the part.
+    /// The parts of policies that got no row, as pairs of the policy and a description of the part.
     not_understood: Vec<(String, String)>,
 }
 
@@ -47,12 +47,12 @@ pub fn propose(manifests: &Manifests<'_>) -> Proposed {
     proposed
 }
 
-/// The pods that policies name and the manifests lack.
+/// Peer entries for the pods that NetworkPolicies select as peers, but that are not in the manifests.
 pub fn network_peers(manifests: &Manifests<'_>) -> Vec<Peer> {
     propose(manifests).peers.entries()
 }
 
-/// Ports of a rule by protocol; no port means every one.
+/// The port numbers and protocols of a rule. If `numbers` is empty, the rule covers all ports.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Ports {
     numbers: BTreeSet<u16>,
@@ -63,7 +63,7 @@ struct Ports {
 #[derive(Default)]
 struct RulePorts {
     ports: Ports,
-    /// Ports that no row can list.
+    /// Descriptions of the ports that cannot be written as a list of numbers, such as port ranges.
     unclear: Vec<String>,
 }
 
@@ -225,7 +225,7 @@ impl Proposed {
         has_any_port.then_some(rule_ports)
     }
 
-    /// The table, for a person to confirm row by row.
+    /// Writes the network table, for a person to confirm row by row.
     pub fn write(&self, text: &mut Draft) {
         if !self.restricts() {
             return;

@@ -44,7 +44,7 @@ impl std::fmt::Write for Draft {
 /// One entry of a list.
 #[derive(Debug, Clone)]
 pub struct Row {
-    /// The object that it was proposed from.
+    /// The Kubernetes object from which the entry was derived.
     from: String,
     fields: Vec<(&'static str, Value)>,
     /// A comment for the reviewer of the entry.
@@ -168,7 +168,7 @@ pub fn flow(value: &Value) -> String {
     }
 }
 
-/// A string without quotes where YAML reads it back as the same string.
+/// Formats a string for YAML. Quotes are omitted if YAML would read the unquoted text as the same string.
 fn plain(string: &str) -> String {
     let is_plain_char = |c: char| c.is_ascii_alphanumeric() || "-_./ ".contains(c);
     let starts_plainly = string.starts_with(|c: char| c.is_ascii_alphabetic() || c == '/');

@@ -14,7 +14,7 @@ const SECONDS_PER_POD: u64 = 45;
 /// The steady state timeout, in seconds.
 pub fn steady_within(manifests: &Manifests<'_>) -> u64 {
     let longest = manifests.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
-        // Pods of a StatefulSet are replaced one by one, and those of a Deployment by quarters.
+        // A rollout replaces the pods of a StatefulSet one by one, and a quarter of a Deployment's pods at a time.
         let batches = if workload.kind == "StatefulSet" { workload.replicas() } else { workload.replicas().min(4) };
         batches.saturating_mul(until_available(workload).saturating_add(SECONDS_PER_POD))
     });

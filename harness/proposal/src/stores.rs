@@ -1,4 +1,5 @@
-//! Stores in manifests: entries and quorums for a proposed contract, and the inferred stores of a run.
+//! Recognises data stores in manifests. Builds their entries and quorums for a proposed contract, and infers the stores
+//! that a run tests.
 
 use super::DRAIN;
 use super::row::Row;
@@ -72,7 +73,7 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
 /// stores are not validated here: a run confirms them on its cluster.
 ///
 /// # Errors
-/// A kind of store does not accept its own candidate.
+/// The inferred entry of a store is not valid for its kind of store.
 pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections: &[Section]) -> Result<(), Problems> {
     let mut rows = Vec::new();
     let mut inferences = Vec::new();
@@ -105,7 +106,7 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
 /// store keeps serving.
 ///
 /// # Errors
-/// The limits are not those of such an objective.
+/// The limits in `redundancy` are not valid for that kind of objective.
 pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &Redundancy) -> Result<(), Problems> {
     let (Redundancy::Failover(limits) | Redundancy::Consensus(limits)) = redundancy;
     let named = [("store", json!(store)), ("promise", json!(built_in_check::SERVES.id))];
@@ -122,8 +123,9 @@ pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &
     Ok(())
 }
 
-/// Contract endpoints for the Services of stores whose protocol clients support. A headless Service gets one only if no
-/// Service with a cluster IP leads to the same port, since it otherwise exists to let the servers find each other.
+/// Contract endpoints for the Services of stores whose protocol Gauntlet's clients speak. A headless Service gets an
+/// endpoint only if no Service with a cluster IP leads to the same port. If there is such a Service, the headless
+/// Service exists only to let the servers find each other.
 pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut entries = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
@@ -166,7 +168,8 @@ pub fn is_store(manifests: &Manifests<'_>, workload: &Workload<'_>) -> bool {
     main_container(manifests, workload).is_some_and(stores::is_store)
 }
 
-/// Removes the inferred endpoints whose servers have stubs: a listener speaks no protocol.
+/// Removes the inferred endpoints whose servers are replaced by stubs, since a stub only listens on ports and does not
+/// speak the store's protocol.
 pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
     let is_replaced = |container: &Value| {
         let name = without_tag(container["image"].as_str().unwrap_or_default());
@@ -279,7 +282,8 @@ fn omission(candidate: &Candidate) -> Option<String> {
     candidate.obstacle.clone().or_else(|| candidate.doubt.clone()).or(first_reason)
 }
 
-/// The `password` of an entry, and a Secret to create for it if the manifests do not keep it in one.
+/// The `password` field of a store's entry. If the manifests have the password in plain text, also returns the entry of
+/// a Secret to create for it.
 fn password(
     manifests: &Manifests<'_>,
     workload: &Workload<'_>,

@@ -106,7 +106,7 @@ pub struct JobSidecar {
     pub container: String,
 }
 
-/// `exec probes (web, api)` for each behaviour that has workloads.
+/// Formats each behaviour with its workloads, such as `exec probes (web, api)`. Omits behaviours without workloads.
 fn with_workloads(behaviours: &[(&str, &[String])]) -> Vec<String> {
     let behaviours = behaviours.iter().filter(|(_, workloads)| !workloads.is_empty());
     behaviours.map(|(what, workloads)| format!("{what} ({})", workloads.join(", "))).collect()

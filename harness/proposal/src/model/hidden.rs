@@ -81,7 +81,8 @@ fn secret_type(source: &SecretSource<'_>) -> String {
     source.template["type"].as_str().filter(is_valid).unwrap_or("Opaque").to_owned()
 }
 
-/// Adds the keys that pods or the Secret's type need, for a source that does not list all of its keys.
+/// Adds the keys that pods or the Secret's type need. This is for a source that does not list all of its keys, such as
+/// an ExternalSecret with `dataFrom`.
 fn add_used_keys(manifests: &Manifests<'_>, source: &mut SecretSource<'_>) {
     let named = needs::secret_keys(manifests, (source.namespace, source.name));
     let named = named.iter().chain(keys_of_type(source).unwrap_or_default()).map(|key| (*key).to_owned());
@@ -136,8 +137,9 @@ fn add_certificate(
     Ok(())
 }
 
-/// Chooses the form of the generated value for each hidden value. A value that several Secrets share gets only one
-/// form. If their forms differ, a password is preferred, since it fits most uses.
+/// Chooses what kind of value to generate for each hidden value, such as a token or a password. If several Secrets
+/// share a hidden value, they all get the same kind. If they would need different kinds, a password is preferred, since
+/// it fits most uses.
 fn values(manifests: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
     let mut values = BTreeMap::new();
     for source in sources {

@@ -1,13 +1,15 @@
-//! The model of a deployment: what the manifests of one overlay show, with the contract laid over it.
-//! Manifests without a contract take the same path, with an [empty](Contract::empty) one.
+//! Builds the model of a deployment, which is what a run tests. The model combines the contract with what is inferred
+//! from the manifests of one overlay; the contract takes precedence. A deployment without a contract is handled in the
+//! same way, with an [empty](Contract::empty) contract.
 //!
-//! - `observed`: workloads, Ingresses and requests to stores
-//! - `stores`: the stores that their kinds recognise, with default objectives
-//! - `supplied`: what the manifests need and lack, unless the contract lists it; `secrets`: the Secrets among that
+//! - `observed`: workloads, Ingresses and the endpoints of stores
+//! - `stores`: the data stores that are recognised in the manifests, with default objectives
+//! - `supplied`: objects that the manifests need but lack, supplied unless the contract lists its prerequisites
+//! - `secrets`: generates the missing Secrets
 //! - `hidden`: values that are encrypted or in a vault
 //! - `operators`: what depends on an absent operator
-//! - `replaced`: hosts outside of the cluster for which Services answer
-//! - `names`: whether what the contract names is in the manifests
+//! - `replaced`: external hosts that are replaced by Services in the cluster
+//! - `names`: checks that the objects that the contract refers to are in the manifests
 
 mod hidden;
 mod names;
@@ -39,7 +41,7 @@ pub struct Model {
     pub contract: Contract,
     /// The objects to apply.
     pub objects: Vec<Value>,
-    /// What is not applied: custom resources whose kinds are not defined, and the sources of Secrets.
+    /// The objects that are not applied: custom resources without a CRD, and sources of Secrets, such as SealedSecrets.
     pub left_out: Vec<Value>,
     pub absent_operators: AbsentOperators,
     /// Notes on what was generated or omitted.

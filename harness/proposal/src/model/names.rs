@@ -1,7 +1,9 @@
-//! Finds the Services, ports, Secrets and workloads that a contract names and its overlay lacks.
+//! Finds the Services, ports, Secrets and workloads that a contract refers to, but that are missing from the manifests
+//! of its overlay.
 //!
-//! Objects that an operator or a Job may create are checked at run time. A missing object that an entry promises is not
-//! an error in the contract: a scenario reports it.
+//! Objects that an operator or a Job may create are checked at run time instead. If the contract promises that an
+//! object exists, its absence is a failure of the deployment and not an error in the contract, so a scenario reports
+//! it.
 
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::ManifestName;
@@ -22,7 +24,7 @@ use serde_json::Value;
 /// Checks the names in the contract of a [model](super::Model) against its objects.
 ///
 /// # Errors
-/// Each name that stands for nothing, with its place in the file.
+/// Lists each name that matches no object, with its position in the contract file.
 pub fn check_names(deployment: OverlayContract<'_>, objects: &[Value]) -> Result<(), Problems> {
     let Some(file) = &deployment.contract.origin.file else { return Ok(()) };
     let all = Manifest::rendered(objects);

@@ -1,4 +1,5 @@
-//! Adds the workloads, Ingresses and requests of the manifests for which the contract has no entry.
+//! Adds entries to the model for the workloads, Ingresses and store endpoints that are in the manifests but not in the
+//! contract.
 
 use super::{Model, parse};
 use crate::{inventory, startup_timeout, stores};

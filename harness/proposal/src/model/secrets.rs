@@ -1,5 +1,5 @@
-//! Generates the Secrets that the manifests lack. One authority signs all certificates, each for servers and for
-//! clients, so that any two of them work for mutual TLS.
+//! Generates the Secrets that the manifests lack. One CA signs all certificates, and each certificate is valid for both
+//! servers and clients, so any two certificates work together for mutual TLS.
 
 use super::parse;
 use crate::generated;
@@ -12,7 +12,7 @@ use gauntlet_core::problem::Problems;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Signs the certificates of a run.
+/// The name of the CA that signs the certificates of a run.
 const AUTHORITY: &str = "gauntlet";
 
 /// Generates the values and certificates of the `missing` Secrets. Each is given as a contract entry with the keys that
@@ -107,8 +107,9 @@ fn tls_key(name: &str) -> Option<TlsKey> {
     }
 }
 
-/// The keys that containers read as files from a Secret that is mounted without `items`: those that a `subPath` names,
-/// and those that settings name and whose contents can be generated.
+/// The keys that containers read as files from a Secret that is mounted without `items`. A key counts if a `subPath`
+/// names it. It also counts if the container's settings mention its path, and its name suggests a TLS file or a
+/// credential, which Gauntlet can generate.
 pub(super) fn files_read(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
     let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
@@ -130,7 +131,7 @@ pub(super) fn files_read(manifests: &Manifests<'_>, namespace: &str, secret: &st
     files
 }
 
-/// The files of a mount that the container reads and no object of the manifests has.
+/// The names of the files in a volume mount that the container reads, but that no object in the manifests provides.
 fn files_named_below_mount(container: &Container<'_>, mount: &Value) -> Vec<String> {
     let name = |text: &str| {
         text.chars().take_while(|character| character.is_ascii_alphanumeric() || "._-".contains(*character)).collect()

@@ -58,8 +58,8 @@ fn is_same_kind(one: &Store, other: &Store) -> bool {
     one.kind.image == other.kind.image && one.kind.is_indirect == other.kind.is_indirect
 }
 
-/// Adds the default objectives that the contract lacks for a store. `defaults` name each store after its workload. The
-/// objectives belong to the store's promise, if it has one.
+/// Adds the default objectives that the contract lacks for a store. In `defaults`, each store has the name of its
+/// workload. The added objectives belong to the store's promise, if the store has one.
 fn add_objectives(contract: &mut Contract, user_contract: OverlayContract<'_>, store: &Store, defaults: &Objectives) {
     let promise =
         |default: &Ref| store.promise.as_ref().filter(|id| user_contract.is_promised(id)).unwrap_or(default).clone();

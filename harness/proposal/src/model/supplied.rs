@@ -67,7 +67,8 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
         .collect()
 }
 
-/// PriorityClasses that pods name and that the cluster is expected to provide. Two are built into Kubernetes.
+/// PriorityClasses that pods name and that the cluster is expected to provide. The `system-*` classes are excluded,
+/// since Kubernetes has them built in.
 fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let named = manifests.workloads.iter().filter_map(|workload| workload.spec()["priorityClassName"].as_str());
     let exists = |name: &str| {
@@ -78,8 +79,8 @@ fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     named.filter(|name| !exists(name)).collect()
 }
 
-/// RuntimeClasses that pods name and that the cluster is expected to provide. Manifests that define any must define
-/// all.
+/// RuntimeClasses that pods name and that the cluster is expected to provide. If the manifests define any RuntimeClass,
+/// they are expected to define all that they use, so none is returned.
 fn missing_runtimes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     if manifests.by_kind("RuntimeClass").next().is_some() {
         return BTreeSet::new();

@@ -9,7 +9,8 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub const METADATA: &str = "metadata";
-/// The metadata service's addresses are not private, so a block that excludes only private ranges includes them.
+/// The address prefix of the cloud metadata service. These addresses are link-local and not private, so an `ipBlock`
+/// that excludes only private ranges still allows access to the service.
 const METADATA_ADDRESSES: &str = "169.254.";
 
 /// A source or destination of traffic in the network table: a workload of the manifests, or a peer with a name. One

@@ -108,7 +108,8 @@ fn plain_stores_are_probed_with_their_own_protocol() {
     assert_eq!(asked("redis:7", "[]", 6379).as_deref(), Some("redis://db.db.svc:6379"));
     assert_eq!(asked("redis:7", "[redis-sentinel, /etc/s.conf]", 26379), None);
     assert_eq!(asked("nats:2.10", "[]", 4222).as_deref(), Some("nats://db.db.svc:4222"));
-    // Another port, a stub, and TLS without the certificates for it.
+    // These get no endpoint: a Service for another port, a server that is replaced by a stub, and a server that uses
+    // TLS.
     assert_eq!(asked("nats:2.10", "[]", 8222), None);
     assert_eq!(asked("bitnami/redis:7", "[]", 6379), None);
     assert_eq!(asked("redis:7", "[--tls-port, '6379']", 6379), None);

@@ -8,7 +8,7 @@ use gauntlet_core::manifests::secret_source::{Part, SecretSource};
 use gauntlet_core::manifests::workload::Workload;
 use std::collections::BTreeSet;
 
-/// Endings of the words after which a host follows.
+/// A word with one of these endings, such as `--host` or `DB_ADDR`, is probably followed by a host name.
 const BEFORE_HOSTS: [&str; 9] = ["-h", "addr", "address", "host", "hostname", "hosts", "nslookup", "server", "servers"];
 
 /// The hosts in a workload's commands, variables and files, and in the templates of its Secrets.

@@ -47,7 +47,7 @@ findings! {
 /// The workloads that depend on an absent operator, each with the reason.
 pub type Dependents = BTreeMap<Peer, OperatorAbsent>;
 
-/// The custom resources of a deployment for which no operator creates anything.
+/// The custom resources of a deployment whose operator is absent, and the workloads that depend on them.
 #[derive(Debug, Clone, Default)]
 pub struct AbsentOperators {
     resources: Vec<Resource>,
@@ -60,7 +60,8 @@ pub struct AbsentOperators {
 
 impl AbsentOperators {
     pub(super) fn new(user_contract: OverlayContract<'_>, known: &Manifests<'_>) -> Self {
-        // Gauntlet itself runs the pods of a contract's Rollouts.
+        // If the contract lists its prerequisites, Gauntlet itself runs the pods of custom resources that have a pod
+        // template, such as Argo Rollouts. Those resources then need no operator.
         let is_run_by_gauntlet = |manifest: &Manifest| {
             user_contract.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()
         };
@@ -107,12 +108,12 @@ impl AbsentOperators {
         self.resources.is_empty()
     }
 
-    /// The dependents that the manifests show.
+    /// The workloads that depend on an absent operator, according to the manifests alone.
     pub fn dependents(&self) -> &Dependents {
         &self.dependents
     }
 
-    /// The dependents that the manifests and these calls show.
+    /// The workloads that depend on an absent operator, according to the manifests and the calls in `graph`.
     pub fn dependents_with(&self, graph: &Graph) -> Dependents {
         let known = Manifests::new(&self.manifests);
         let calls = self.calls.iter().map(|(from, to)| (from, to));

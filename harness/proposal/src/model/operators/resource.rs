@@ -7,7 +7,8 @@ use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::{Manifest, custom};
 use serde_json::Value;
 
-/// Endings of kinds that configure or install other objects, and are often named after an application.
+/// A kind with one of these endings only configures or installs other objects. Such a resource often has the name of an
+/// application, so a matching name would not show that its operator creates anything.
 const CONFIGURING_KINDS: [&str; 14] = [
     "Alert",
     "Application",
@@ -25,14 +26,14 @@ const CONFIGURING_KINDS: [&str; 14] = [
     "Schedule",
 ];
 
-/// Fields by which a resource applies to objects that exist without it.
+/// A resource with one of these fields targets existing objects, and does not create them.
 const TARGETS: [&str; 6] = ["podSelector", "routes", "scaleTargetRef", "selector", "targetRefs", "workloadSelector"];
 
 #[derive(Debug, Clone)]
 pub(super) struct Resource(Manifest);
 
 impl Resource {
-    /// Returns `None` for a resource that yields nothing that pods use.
+    /// Returns `None` if the resource's operator probably creates nothing that pods use.
     pub fn new(manifest: &Manifest) -> Option<Self> {
         let has_pods = Place::find(&manifest.object, &[Place::Controller]).is_some();
         let is_setting = CONFIGURING_KINDS.iter().any(|ending| manifest.kind().ends_with(ending))
