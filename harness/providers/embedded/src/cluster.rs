@@ -368,11 +368,12 @@ impl Cluster for Running {
         let admin = self.admin();
         let server_exit = async {
             if admin.ended().await.is_err() {
-                // Later requests will detect the termination.
+                // The server's exit cannot be watched, so never finish. If the server does exit, later requests will
+                // fail.
                 std::future::pending::<()>().await;
             }
         };
-        // An error also counts as a response.
+        // The probe only tests that the server responds, so an error response is good enough.
         let send_probe = || async { drop(admin.info().await) };
         tokio::select! {
             () = server_exit => self.why_ended().await,

@@ -1,4 +1,4 @@
-//! The Kubernetes programs on this machine, and a standalone API server that validates manifests.
+//! Finds or downloads the Kubernetes control plane programs, and validates manifests with a standalone API server.
 
 use crate::{READY_WITHIN, convert_error};
 use async_trait::async_trait;
@@ -11,11 +11,11 @@ use gauntlet_embedded::{LoneApiServer, Programs};
 use gauntlet_programs::{Finder, releases};
 use serde_json::Value;
 
-/// Which control plane embedded clusters and the validation of manifests use.
+/// The choice of control plane, which is used both for embedded clusters and to validate manifests.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ControlPlane {
     pub version: Kubernetes,
-    /// Missing programs are not fetched.
+    /// If set, missing programs are not downloaded.
     pub no_install: bool,
 }
 

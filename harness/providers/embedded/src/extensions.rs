@@ -1,5 +1,5 @@
-//! Webhooks and aggregated APIs that nothing on an embedded cluster can serve. They would make the API server refuse
-//! objects for a reason that the deployment does not have elsewhere, so they are left out.
+//! Leaves out webhooks and aggregated APIs that cannot work on an embedded cluster. If they were applied, the API
+//! server would reject objects that a real cluster accepts.
 
 use gauntlet_cluster::images::has_stub;
 use gauntlet_core::contract::workload::Image;

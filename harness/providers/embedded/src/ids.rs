@@ -1,5 +1,5 @@
-//! User and group ids that pods need. Rootless clusters can map only a limited number, so they are configured
-//! explicitly.
+//! Finds the user and group ids that pods need. A rootless cluster can map only a limited number of ids into its user
+//! namespace, so it must be told which ids to map.
 
 use gauntlet_cluster::images::containers;
 use gauntlet_core::Error;
@@ -8,7 +8,7 @@ use gauntlet_embedded::{Config, preflight};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Ids above this must be requested, see [`Config::ids`].
+/// The highest id that is mapped by default. Higher ids must be listed in [`Config::ids`].
 pub const USUAL: u32 = 65_535;
 
 /// Keywords of lines that name a user or group, such as `chown 100000 /data`, `PUID=100000` and `setpriv --reuid
@@ -62,7 +62,8 @@ fn ids_in_text(text: &str) -> BTreeSet<u32> {
     ids.filter(|id| *id > USUAL && i32::try_from(*id).is_ok()).collect()
 }
 
-/// An error for the first id above `highest`, which holds the maximum user and group id.
+/// An error for the first declared id that is too high to map. `highest` holds the maximum user id and the maximum
+/// group id.
 fn unmappable_id_error(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
     let [highest_user, highest_group] = highest;
     objects.iter().find_map(|object| {
