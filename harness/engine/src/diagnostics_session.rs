@@ -1,5 +1,5 @@
-//! The diagnostics of one scenario: collections during a fault and after the scenario, and logs of deleted pods. All
-//! share one size limit.
+//! Collects the diagnostics of one scenario: during a fault, after the scenario, and (for logs) just before a pod is
+//! deleted. All of these share one size limit.
 
 use crate::diagnostics::{Collector, Target};
 use crate::directory::Directory;
@@ -46,7 +46,8 @@ impl ByteBudget {
     }
 }
 
-/// Reasons to collect diagnostics before a fault is healed, while the cause is still visible.
+/// Tracks whether diagnostics must be collected before a fault is healed, while the cause of a failure is still
+/// visible.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 struct Reasons {
     /// Whether a failure is suspected, and no diagnostics have been collected since.
@@ -55,7 +56,7 @@ struct Reasons {
 }
 
 impl Reasons {
-    /// A new directory name if a collection is due.
+    /// If a collection is due, returns the name of a new directory for it.
     fn take(&mut self) -> Option<String> {
         self.suspicion.then(|| self.next())
     }
@@ -127,7 +128,7 @@ impl DiagnosticsSession {
     pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
         let directory = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
         let budget = self.bounds(8).file;
-        // A node that is down does not answer.
+        // Use a timeout, because the request for logs hangs if the pod's node is down.
         let taken =
             tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &directory, self.collector.redactor(), budget))
                 .await;

@@ -1,4 +1,5 @@
-//! A run's files: its report directory, and a separate record by which `gauntlet clean` finds a dead run's leftovers.
+//! The files of a run: its report directory, and its run record. If the run's process dies, `gauntlet clean` uses the
+//! record to find what the run left behind.
 
 use gauntlet_chaos::Journal;
 use gauntlet_chaos::open_faults::still_open;
@@ -17,7 +18,7 @@ pub struct Directory {
 
 impl Directory {
     /// # Errors
-    /// The directory cannot be created, or another run has it.
+    /// The directory cannot be created, or already exists.
     pub fn create(reports: &Path, run: &RunId) -> Result<Self, Error> {
         let path = reports.join(run.as_str());
         let make = || {
@@ -53,7 +54,7 @@ impl Directory {
         self.path.join("index.html")
     }
 
-    /// Histories and the like of one scenario.
+    /// The directory for one scenario's files, such as its client histories.
     pub fn scenario(&self, name: &str) -> PathBuf {
         self.path.join("scenarios").join(file_name(name))
     }
@@ -141,8 +142,9 @@ impl RunRecord {
         std::fs::remove_dir_all(path).with_context(|| format!("cannot remove {}", path.display()))
     }
 
-    /// Returns the records of dead runs. Each record is locked, so that no other process cleans up the same run. The
-    /// list has an `Err` for each record whose lock cannot be tested.
+    /// Returns the records of dead runs, that is, runs whose process no longer holds the lock. Each record is locked,
+    /// so that no other process cleans up the same run. The list has an `Err` for each record whose lock cannot be
+    /// tested.
     ///
     /// # Errors
     /// The directory of records cannot be read.

@@ -11,8 +11,9 @@ use std::path::{Path, PathBuf};
 /// The excerpt limit for one file, in bytes.
 const FILE_LIMIT: u64 = 24 * 1024;
 
-/// The excerpt limit for a file that [`is_important`], in bytes. Such files first share up to half of [`TOTAL_LIMIT`].
-/// What is left then goes to all files, up to [`FILE_LIMIT`] each.
+/// The excerpt limit for an important file (see [`is_important`]), in bytes. Important files are served first, and
+/// together get at most half of [`TOTAL_LIMIT`]. The rest of the total then goes to all files, up to [`FILE_LIMIT`]
+/// each.
 const IMPORTANT_FILE_LIMIT: u64 = 128 * 1024;
 
 /// The total excerpt limit for one scenario.
@@ -81,7 +82,7 @@ struct Excerpt {
     is_truncated: bool,
 }
 
-/// The last lines of a log, the first ones of anything else.
+/// Reads up to `limit` bytes: the last lines of a log, or the first lines of any other file.
 fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
     let mut file = File::open(path)?;
     let is_log = path.extension().is_some_and(|extension| extension == "log");

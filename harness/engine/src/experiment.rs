@@ -1,4 +1,5 @@
-//! Injects, observes and heals the faults of a scenario. Each step is proven and recorded.
+//! Injects, observes and heals the faults of a scenario. Gauntlet verifies that each fault took effect and that it was
+//! healed, and records that evidence as a *proof*.
 
 use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
@@ -17,8 +18,6 @@ impl ScenarioContext {
     /// Injects a fault, runs `observe` while it is active, and heals it. Returns `None` if the fault had no effect;
     /// there is then nothing to observe, and the verdict is inconclusive. The system may still be recovering when this
     /// returns.
-    ///
-    /// The contract's `tests` run before the first fault, and concurrently with `observe`.
     ///
     /// `observe` may call this again to add a fault, which is healed before this one.
     ///
@@ -82,14 +81,15 @@ impl ScenarioContext {
         futures::stream::iter(saves).buffer_unordered(AT_ONCE).collect::<()>().await;
     }
 
-    /// Checks the period before the first fault. From now on, a fault may be the reason why a pod restarts or is
-    /// replaced.
+    /// Checks that nothing changed unexpectedly before the first fault, and marks the system as disturbed. From now on,
+    /// a fault may be the reason why a pod restarts or is replaced.
     async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
     }
 
-    /// Journals and injects a fault. The verdict is inconclusive unless its effect and its healing are proven.
+    /// Writes a fault to the journal and injects it. The verdict is inconclusive unless the fault's effect and its
+    /// healing are proven.
     ///
     /// # Errors
     /// The fault could not be injected.
@@ -149,7 +149,7 @@ impl ScenarioContext {
     }
 }
 
-/// An injected fault and the position of its record.
+/// An injected fault, and its index in the scenario's list of fault records.
 #[must_use = "the fault stays until it is healed"]
 pub struct Ongoing<F: Fault> {
     injected: Injected<F>,

@@ -1,4 +1,4 @@
-//! The facts about a failed scenario from which its cause may be derived.
+//! The facts that are used to work out why a scenario failed.
 
 use gauntlet_cluster::{Access, timeline};
 use gauntlet_core::Observations;
@@ -39,7 +39,7 @@ pub struct Facts {
     pub after: Vec<Arc<Pod>>,
     /// The Kubernetes Events during the scenario.
     pub events: Vec<KubernetesEvent>,
-    /// The calls that pods have tried.
+    /// The network connections that pods have attempted.
     pub calls: Vec<Edge>,
     /// The scenario's diagnostics.
     pub files: Vec<DiagnosticsFile>,

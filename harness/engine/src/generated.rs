@@ -17,8 +17,8 @@ use std::collections::BTreeSet;
 const NOT_RUN: [i32; 3] = [126, 127, 128];
 
 impl System {
-    /// The generated values that may have caused a problem. Values that a contract lists do not count: its author chose
-    /// them.
+    /// The generated values that may have caused a problem. Secrets that a contract lists are not included, because the
+    /// contract's author chose their values.
     pub(crate) fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
         let may_be_cause = may_depend_on_values(&problem.cause) && problem.workload.endless_command(snapshot).is_none();
         let Some(pod) = problem.pod_in(snapshot).filter(|_| may_be_cause) else { return vec![] };
@@ -61,8 +61,9 @@ pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckRes
     }
 }
 
-/// If generated values may keep one workload from starting, other workloads may only be waiting for that one, so their
-/// results become inconclusive too. The `isolated` workloads call nothing, so their crashes still count.
+/// If generated values may keep one workload from starting, the other workloads may just be waiting for it, so their
+/// results become inconclusive too. The `isolated` workloads connect to no other workload, so their crashes remain
+/// failures.
 pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
     if results.iter().filter_map(not_started).all(|failure| failure.generated.is_empty()) {
@@ -86,8 +87,9 @@ pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
     }
 }
 
-/// The prerequisites that a pod uses, as `secret/key` or `secret`. All containers count, since any of them may pass a
-/// value to the container that failed. A stub reads no prerequisites.
+/// The generated Secrets that a pod uses, as `secret/key` or `secret`. All containers are considered, since any of them
+/// may pass a value to the container that failed. Empty if the `failed` container is a stub, because stubs read no
+/// Secrets.
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
     let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };

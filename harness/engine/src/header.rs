@@ -94,8 +94,8 @@ fn stubs(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
     contract.images.iter().filter(|image| !is_unused(image)).filter_map(name).collect()
 }
 
-/// Whether the run tests more than the manifests: the deployment's own program, a purpose-built stub, or stores
-/// that the contract lists. Official images alone, such as a Redis next to stubs, do not count.
+/// Whether the run tests more than the manifests. It does if it runs the deployment's own program or a purpose-built
+/// stub, or if the contract lists stores. Official images alone, such as a Redis next to stubs, are not enough.
 fn ran_own_programs(contract: &Contract, objects: &[Value]) -> bool {
     let listed = stubs(contract, objects);
     let does_work = |image: &Image| match image.runs {
@@ -128,7 +128,7 @@ fn public(contract: &Contract) -> Vec<String> {
         SecretValue::Literal(text) => Some(text.clone()),
         SecretValue::RandomHex(_) => None,
     });
-    // The command that repeats a run names its overlay.
+    // Overlay names must stay readable, because they appear in the rerun command.
     let overlays = contract.overlays.keys().cloned();
     let all = workloads.chain(namespaces).chain(endpoints).chain(literals).chain(overlays);
     all.chain([contract.name.value.clone()]).collect()

@@ -1,5 +1,5 @@
-//! Client histories and check inputs as files in a scenario's directory. They are compressed, since they are long and
-//! repetitive.
+//! Stores client histories and the inputs of checks as files in a scenario's directory, so that the checks can be
+//! evaluated again later. The files are compressed, since they are long and repetitive.
 
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;

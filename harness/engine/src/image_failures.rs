@@ -1,5 +1,6 @@
-//! Attributes startup failures to images: an image is missing, a packaged program differs from the real image, or the
-//! cluster cannot reach external hosts. Does no I/O.
+//! Finds startup failures that are caused by an image or by the test environment: an image is missing, a *packaged
+//! program* differs from the real image, or the cluster cannot reach external hosts. A packaged program is a locally
+//! installed program, such as `redis-server`, that runs in place of an image. Does no I/O.
 
 use crate::release::Release;
 use gauntlet_cluster::images;
@@ -43,7 +44,7 @@ const VERSION_INDEPENDENT_ERRORS: [&str; 12] = [
     "read-only file system",
 ];
 
-/// The packaged program that only runs the deployment's own scripts.
+/// The packaged shell. It only runs the deployment's own scripts, so its version is not blamed when a script fails.
 const SHELL: &str = "busybox";
 
 /// A problem for each container whose image does not exist.
@@ -221,12 +222,13 @@ fn absolute_paths(line: &str) -> Vec<&str> {
     words(line).skip(usize::from(begins_with_writer)).filter(|word| word.starts_with('/')).collect()
 }
 
-/// Whether a log line has one of these parts, which are in lower case.
+/// Whether a log line contains one of `parts`, ignoring case. The parts must be in lower case.
 fn has_any(line: &str, parts: &[&str]) -> bool {
     parts.iter().any(|part| line.to_lowercase().contains(part))
 }
 
-/// Whether the tag of the image names the release series of the program: major and minor, or for PostgreSQL the major.
+/// Whether the image's tag has the same major and minor version as the program. For PostgreSQL, only the major version
+/// is compared.
 fn is_same_release(program: &str, image: &str) -> bool {
     let Some(((name, version), (_, tag))) = program.split_once(' ').zip(image.rsplit_once(':')) else { return false };
     let parts = if name == "postgres" { 1 } else { 2 };
@@ -241,8 +243,8 @@ pub(crate) fn quoted(lines: &[String]) -> String {
     lines.iter().map(|line| format!("\n  {line}")).collect()
 }
 
-/// Whether a log line reports a missing command or file. Shells other than Bash end the line with `NAME: not found`. An
-/// HTTP client may print the same with a status code in place of the name.
+/// Whether a log line reports a missing command or file. Shells other than Bash end the line with `NAME: not found`.
+/// Lines that end with `404: not found` come from HTTP clients, and are ignored.
 fn reports_absence(line: &str) -> bool {
     let name = line.trim_end().strip_suffix(": not found");
     name.is_some_and(|name| !name.ends_with("404")) || has_any(line, &ABSENT)

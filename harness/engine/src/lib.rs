@@ -1,4 +1,5 @@
-//! Runs scenarios: one run from its contract to its reports, with every fault journalled and everything cleaned up.
+//! Executes a run: deploys the system, runs the scenarios and emits the events for the reports. Every fault is written
+//! to a journal, and everything is cleaned up at the end.
 //!
 //! - [`rerun`]: the commands that repeat a run or a part of it
 //! - [`scenario`]: the scenario trait; [`context`]: what a scenario may do, and its results
@@ -6,32 +7,32 @@
 //! - `rollout`: waiting for pods to be replaced
 //! - `overload`: whether the machine was too busy for probes to be answered in time
 //! - `outside`: addresses of Ingress and Gateway hosts
-//! - [`bus`]: events to disk and to their consumers, in one order
+//! - [`bus`]: delivers events to disk and to their consumers, all in the same order
 //! - [`diagnostics_session`]: when a scenario's diagnostics are collected
 //! - [`diagnostics`]: collecting them; [`excerpt`]: excerpts of their files for events
 //! - [`retained`]: why a cluster is retained; `reuse`: keeps a cluster for the next run
 //! - [`directory`]: the run's directory of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to; `updates`: what an upgrade deletes
-//! - [`setup`]: from an overlay to a system in its steady state
+//! - [`setup`]: deploys an overlay and waits for its steady state
 //! - `controllers`: waiting for the workloads that controllers create
 //! - [`phases`]: the order of applying objects; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
 //! - [`generated`]: failures that values which Gauntlet generated may have caused
 //! - [`histories`]: client histories and check inputs, as files
-//! - [`listing`]: the files of a system, by digest
+//! - [`listing`]: digests of a system's files
 //! - [`header`]: the run header
-//! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether a cluster can be reused
-//! - [`trials`]: scenarios that are planned as they go; `decisions`: what becomes of each trial
+//! - [`worker`]: runs scenarios one after the other; `replicas`, `spread`: whether a cluster can be reused
+//! - [`trials`]: scenarios that plan each trial from earlier results; `decisions`: reports or discards each trial
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
 //! - [`failure`]: what is known when a scenario has failed
 //! - [`recorder`]: records pod changes and Kubernetes Events while a scenario runs
 //! - [`mod@run`]: the top-level run
-//! - [`clean`]: healing what dead runs left
+//! - [`clean`]: heals the faults that crashed or killed runs left behind
 //! - [`system`]: the system under test, and its rendered objects
 //! - `stages`: stages and progress as events
 //! - `connections`: the graph of who calls whom
-//! - `containers`: ends and restarts of containers; `killed`: why one was killed
+//! - `containers`: terminations and restarts of containers; `killed`: why a container was killed
 //! - [`confirmed`]: the inferred stores that clients can use; `untested`: subjects that cannot be tested
 //! - `coverage`: what a scenario has tested of each workload
 //! - `options`: the configuration of a run; `timeout`: its time limit

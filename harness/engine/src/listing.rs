@@ -1,4 +1,4 @@
-//! Digests of a system's files, against which a rerun is verified.
+//! Computes digests of a system's files, so that a rerun can verify that the files have not changed.
 
 use gauntlet_core::Error;
 use gauntlet_core::digest;
@@ -6,12 +6,12 @@ use gauntlet_core::error::WithContext;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// The directory of mutants, which the listing leaves out. If a run uses a mutant, the digest of the rendered manifests
-/// identifies it.
+/// The directory of mutants (copies of the deployment with a deliberate defect), which the listing leaves out. If a run
+/// uses a mutant, the digest of the rendered manifests identifies that mutant.
 const MUTANTS: &str = "mutants";
 
-/// The list of the files in a system's directory, in the form of `sha256sum`.
-/// Hidden files, mutants and directories of runs are left out.
+/// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants and
+/// the report directories of earlier runs are left out.
 ///
 /// # Errors
 /// The directory cannot be read.
@@ -41,8 +41,8 @@ fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>)
                 collect(&path, &format!("{relative}/"), files)?;
             }
         } else if kind.is_symlink() && !gauntlet_confinement::resolve(&path).is_ok_and(|target| target.is_file()) {
-            // A symlink to a directory, a dangling one, or one that leaves the repository is not followed. The digest
-            // of the rendered manifests covers whatever it contributes.
+            // A symlink is not followed if it points to a directory, is dangling, or leads out of the repository. Any
+            // manifests behind the symlink are covered by the digest of the rendered manifests.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
             files.insert(relative, digest::hash_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {

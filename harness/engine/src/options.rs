@@ -55,11 +55,12 @@ pub struct Options {
     pub rerun: RerunCommand,
     /// The expected digests of the deployment.
     pub expected: Expected,
-    /// The placement of the run that is repeated, as [`gauntlet_core::placement::encode`] wrote it.
+    /// For a rerun, the nodes on which the original run had its pods, as encoded by
+    /// [`gauntlet_core::placement::encode`].
     pub expected_placement: Option<String>,
 }
 
-/// How many scenarios run at once, and in which order. By default one at a time, as they are planned.
+/// How many scenarios run at once, and in which order. By default they run one at a time, in the order of the plan.
 #[derive(Debug, Clone, Default)]
 pub struct Schedule {
     /// The number of clusters that run concurrently.

@@ -144,9 +144,9 @@ impl Entrances {
     }
 }
 
-/// Chooses how clients reach a host: through the first entry point that is not denied and has an address. Clients
-/// accept the certificates of all such entry points with that address. Without any Ingress or Gateway, clients use DNS.
-/// If no entry point is usable, returns a denied one, or else `None`.
+/// Chooses how clients reach a host: through the first entry point that is not denied and has an address. If several
+/// usable entry points share that address, clients accept the certificate of any of them. If there are no entry points,
+/// clients use DNS. If no entry point is usable, returns one that is denied, or else `None`.
 fn choose(entry_points: &[EntryPoint]) -> Option<EntryPoint> {
     if entry_points.is_empty() {
         return Some(EntryPoint::default());
@@ -160,7 +160,7 @@ fn choose(entry_points: &[EntryPoint]) -> Option<EntryPoint> {
     entry_points.iter().find(|entry_point| entry_point.denied.is_some()).cloned()
 }
 
-/// The certificates in these Secrets. A missing Secret contributes none, as for controllers.
+/// The certificates in these Secrets. A missing Secret is skipped, as an ingress controller would skip it.
 async fn expected_certificates(access: &Access, secrets: &BTreeSet<Secret>) -> Result<ServerCertificate, Error> {
     if secrets.is_empty() {
         return Ok(ServerCertificate::ForHost);

@@ -56,7 +56,7 @@ impl<'a> PhaseRun<'a> {
         phases.iter().map(new).collect()
     }
 
-    /// Deletes the hooks that are created anew, and returns the objects to apply.
+    /// Deletes the old instances of hooks that must be recreated, and returns the objects to apply.
     pub async fn begin(&self) -> Result<Vec<Value>, Error> {
         let Phase { objects, hooks, .. } = self.phase;
         self.delete(hooks.iter().filter(|hook| sync::is_created_anew(hook)).collect()).await?;
@@ -85,7 +85,8 @@ impl<'a> PhaseRun<'a> {
         .await
     }
 
-    /// Waits for what the next phase needs, then deletes the hooks of the Argo CD syncs that end with this phase.
+    /// Waits for the workloads that the next phase needs. If this phase ends an Argo CD sync, then deletes the hooks
+    /// that Argo CD would delete after the sync.
     pub async fn finish(&self, release: &Release) -> Result<(), StartupFailure> {
         let awaited = self.awaited(release);
         if !awaited.is_empty() {

@@ -1,6 +1,7 @@
-//! The order in which a deployment is applied. An input (a path or an application) begins when the inputs that it
-//! depends on are up. It then advances independently, in phases: one for each Argo CD sync wave, with custom resources
-//! applied after the webhooks that admit them.
+//! The order in which a deployment is applied. A deployment consists of *inputs*: paths, or Flux or Argo CD
+//! applications. Gauntlet starts to apply an input once the inputs that it depends on are up. Each input is applied in
+//! phases, independently of the others. There is one phase for each Argo CD sync wave, and custom resources are applied
+//! after the webhooks that admit them.
 
 use futures::TryStreamExt;
 use futures::future::BoxFuture;
@@ -45,7 +46,7 @@ pub struct Input {
 }
 
 impl Input {
-    /// `after` has the indices of the earlier inputs that are up before this one begins.
+    /// `after` has the indices of the earlier inputs that must be up before this input is applied.
     pub fn new(manifests: &[Manifest], rules: Rules, after: Vec<usize>) -> Self {
         Self {
             objects: manifests.iter().map(|manifest| id(&manifest.object)).collect(),
@@ -163,7 +164,7 @@ pub(crate) async fn advance<'a, E>(
             work.await.map(|()| ended[at].cancel())
         });
     }
-    // Unlike `try_join_all`, this never holds an error back behind earlier work.
+    // Unlike `try_join_all`, this returns an error at once, even if earlier futures in the list are still running.
     let result = FuturesUnordered::from_iter(all).try_collect::<()>().await;
     let waits = |phase: &&Phase| phase.after.iter().any(|at| !ended[*at].is_cancelled());
     result.map_err(|error| (error, phases.iter().filter(waits).collect()))

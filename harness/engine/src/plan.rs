@@ -24,11 +24,11 @@ pub const USUAL_START: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy)]
 pub struct Planned {
     pub scenario: &'static dyn Scenario,
-    /// Counted from 1, with `--repeat`.
+    /// Which repetition of the scenario this is under `--repeat`, counted from 1.
     pub repetition: u32,
     /// Set if the run has several versions of Kubernetes.
     pub kubernetes: Option<Kubernetes>,
-    /// Counted from 1, if this is one of the scenario's [trials](crate::trials).
+    /// The number of the trial, counted from 1, if this is one of the scenario's [trials](crate::trials).
     pub trial: Option<u32>,
 }
 
@@ -128,7 +128,8 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
         .collect())
 }
 
-/// Checks whether a scenario has something to test on the deployment, or may have once its stores are confirmed.
+/// Checks whether a scenario has something to test on the deployment. The check also passes if the scenario may find
+/// something to test once the running stores have been queried.
 ///
 /// # Errors
 /// The reason why the scenario is skipped.
@@ -139,8 +140,8 @@ pub fn applies(scenario: &dyn Scenario, deployment: OverlayContract<'_>) -> Resu
     if scenario.awaits_answers(deployment) { Ok(()) } else { scenario.plan(deployment).map(drop) }
 }
 
-/// The names of the scenarios that plan to judge each promise. Others may check a promise too,
-/// such as all that run load against a store.
+/// Maps each promise to the names of the scenarios whose plans list it. Other scenarios may check the promise too: for
+/// example, every scenario that runs load against a store checks that store's promises.
 pub fn judges(all: &[&'static dyn Scenario], deployment: OverlayContract<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut judges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for scenario in all {
@@ -156,7 +157,8 @@ pub fn judges(all: &[&'static dyn Scenario], deployment: OverlayContract<'_>) ->
 /// The scenarios that may need a cluster for the system, whose rendered manifests are `objects`.
 pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Vec<&'static dyn Scenario> {
     let objects = [objects, &system.left_out].concat();
-    // Which images get stubs is not known before programs are installed.
+    // Which images get stubs is known only after programs are installed, so consider both cases: with stubs, and with
+    // real images.
     let with_programs = system.with_programs(true);
     let needs_cluster = |scenario: &&'static dyn Scenario| {
         let lacks_previous = scenario.info().cluster == ClusterNeed::PreviousRelease && system.previous.is_none();

@@ -1,8 +1,8 @@
 //! Which scenario a worker runs next. Does no I/O.
 //!
-//! Scenarios that failed earlier and smoke tests come first. A worker then follows the order of the plan, which is
-//! chosen so that no scenario needs a new cluster because of its predecessors. Last, the worker returns to the
-//! scenarios that it passed over.
+//! Smoke tests, and scenarios that failed in an earlier run, come first. A worker then continues with the scenarios
+//! that come later in the plan, because the plan is ordered so that each scenario can reuse the cluster of the previous
+//! ones. Finally, the worker runs the scenarios that it jumped over.
 
 use std::time::Duration;
 
@@ -21,9 +21,9 @@ pub(crate) struct Queued {
     pub is_last: bool,
 }
 
-/// Removes and returns the next scenario for a worker whose cluster was last disturbed by the scenario at `position`.
-/// With several `workers`, the longest scenario goes first if it takes at least one worker's share of the remaining
-/// time, since it would otherwise finish last.
+/// Removes and returns the next scenario for a worker. `position` is the plan index of the last scenario that disturbed
+/// the worker's cluster. With several `workers`, the longest scenario goes first if it takes at least `1 / workers` of
+/// the total queued time, because the other workers would otherwise end up waiting for it.
 pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u32) -> Option<Queued> {
     let all: Duration = queue.iter().map(|queued| queued.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
@@ -39,7 +39,8 @@ pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u3
 mod tests {
     use super::*;
 
-    /// The order of one worker's scenarios, which are given by rank and seconds.
+    /// The order in which one worker takes these scenarios. Each scenario is given as its rank and its duration in
+    /// seconds.
     fn order(scenarios: &[(usize, u64)], workers: u32) -> Vec<usize> {
         let queued = |(position, (rank, seconds)): (usize, &(usize, u64))| Queued {
             position,

@@ -60,7 +60,7 @@ pub struct Release {
     pub workloads: Arc<[WorkloadRef]>,
     /// The Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
-    /// Ports on which stubs answer and the real programs may not.
+    /// Undeclared ports on which a stub listens, although the real program might not.
     pub(crate) undeclared_ports: Arc<[UndeclaredPort]>,
     /// The objects, and on a cluster also those that operators have created.
     pub(crate) deployed: Arc<[Value]>,
@@ -79,7 +79,7 @@ impl Release {
         let mut of_charts = BTreeMap::new();
         for chart in system.charts() {
             of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
-            // Helm waits for its transient hooks itself.
+            // Leave out hooks that end before Helm does, because Helm waits for them itself.
             workloads.retain(|workload| {
                 !chart.objects.iter().any(|object| hooks::is_transient(object) && is_workload(object, workload))
             });
@@ -133,7 +133,7 @@ impl Release {
         self.with_created(Created { objects, ..Created::clone(&previous.created) })
     }
 
-    /// The release for a smoke test, which waits only for the Jobs that a contract's steady state names.
+    /// The release for a smoke test: only the Jobs named in the contract's steady state have to complete.
     pub(crate) fn without_end_of_jobs(self) -> Self {
         let named = self.system.contract.steady_state.completed_jobs.iter();
         let awaited: Vec<&str> = named.map(|job| job.value.as_str()).collect();
@@ -291,7 +291,7 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
         members.any(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
     };
     let mut endpoints = endpoint::without_peer_discovery(endpoints, objects, is_store_endpoint);
-    // Stores get no endpoints for their roles, because a store's client already follows the primary.
+    // Skip the role Services (such as "primary") of stores, because a store's client finds the primary itself.
     let has_no_driver = |workload: &&Workload<'_>| !stores.iter().any(|store| store.involves(workload.name));
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let mut role_endpoints = endpoint::of_roles(&manifests, &Vec::from_iter(serving.filter(has_no_driver)));
@@ -300,7 +300,7 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     endpoints.into()
 }
 
-/// Leaves out the endpoints of roles that no ready pod has, such as a standby's if there is only one replica.
+/// Leaves out endpoints that select a role which no ready pod has, such as "standby" when there is only one replica.
 pub(crate) fn with_pods(endpoints: &[Endpoint], snapshot: &Snapshot) -> Arc<[Endpoint]> {
     endpoints.iter().filter(|endpoint| !lacks_role(endpoint, snapshot)).cloned().collect()
 }
@@ -318,12 +318,12 @@ pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &Sys
     let objects = provider.adapt(jobs::suspended(objects, &system.suspended), &system.contract.images);
     match (system.overlay_contract(), tokens::own()) {
         (Some(deployment), Ok(keys)) => tokens::with_jwks(objects, deployment, &keys.published()),
-        // A scenario that needs a token reports why there is none.
+        // If there are no keys, the error is reported later, by the scenarios that need a token.
         _ => objects,
     }
 }
 
-/// The Services that have the same address in both releases. Each keeps only the labels that both releases' pods have.
+/// The endpoints whose URL is the same in both releases. Each keeps only the pod labels that both releases share.
 pub(crate) fn kept(before: &[Endpoint], after: &[Endpoint]) -> Arc<[Endpoint]> {
     let kept = before.iter().filter_map(|old| {
         let new = after.iter().find(|new| (&new.namespace, &new.url) == (&old.namespace, &old.url))?;

@@ -1,4 +1,5 @@
-//! Deletes objects or their pods, and waits until they are gone: old versions on a reused cluster, and hooks.
+//! Deletes objects or their pods, and waits until they are gone. Used for hooks, and for outdated objects on a reused
+//! cluster.
 
 use crate::startup::Start;
 use gauntlet_cluster::apply::{api_among, name_of};

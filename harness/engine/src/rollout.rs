@@ -19,8 +19,8 @@ const STUCK_AFTER: Duration = Duration::from_secs(30);
 const VOLUMES_READ_EVERY: Duration = Duration::from_secs(10);
 
 impl InspectionContext {
-    /// Like [`Self::check_steady_state`], after a rollout was triggered. An unschedulable pod fails it early only on
-    /// simulated clusters, because real clusters may add nodes.
+    /// Like [`Self::check_steady_state`], after a rollout was triggered. An unschedulable pod fails the check early
+    /// only on simulated clusters, because real clusters may add nodes.
     pub async fn check_rollout(&self, check: &Check, within: Duration) -> bool {
         tokio::select! {
             is_steady = self.check_steady_state(check, within) => is_steady,
@@ -81,8 +81,8 @@ struct Unscheduled {
     message: String,
 }
 
-/// Finds an unschedulable pod, provided that all other pods are ready or unschedulable too, so none is about to free
-/// capacity. Each pod is paired with its workload's name.
+/// Finds an unschedulable pod. Returns `None` while any other pod is starting or terminating, because capacity may then
+/// be freed soon. Each pod is paired with its workload's name.
 fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
     let unscheduled_pod = |(workload, pod): &(&str, &Pod)| {
         let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());

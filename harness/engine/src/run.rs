@@ -144,7 +144,8 @@ fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
     (!constraints.is_empty()).then_some(Finding::from(ConstraintsRemoved { constraints }))
 }
 
-/// A remark that lists the ConfigMaps in which this run's key verifies tokens, so that clients can get valid ones.
+/// A remark that lists the ConfigMaps that Gauntlet changed to trust this run's signing key. The change lets test
+/// clients create valid tokens.
 fn own_keys(objects: &[Value]) -> Option<Finding> {
     let config_maps = tokens::changed(objects, &tokens::own().ok()?.published());
     (!config_maps.is_empty()).then_some(Finding::from(OwnTokenKey { config_maps }))

@@ -13,7 +13,7 @@ use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// One kind of test, generic over contracts: it knows no system by name.
+/// One kind of test. A scenario works from the contract, and has no code that is specific to one system.
 pub trait Scenario: Send + Sync {
     fn info(&self) -> Info;
 
@@ -95,7 +95,7 @@ pub trait Scenario: Send + Sync {
     }
 }
 
-/// Finds out which stores and proxies clients can use on a cluster.
+/// Functions that query a running cluster to confirm which of the inferred stores and proxies the test clients can use.
 #[derive(Clone, Copy)]
 pub struct StoreConfirmation {
     /// Whether the cluster may differ from the contract in its stores or proxies.
@@ -172,7 +172,7 @@ impl<'a> Plan<'a> {
 /// Collects plans into the result of [`Scenario::plan`].
 ///
 /// # Errors
-/// The reason `none` if there is no plan, or the first plan's obstacle if all plans are impossible.
+/// If there is no plan, the error is the argument `none`. If all plans are impossible, it is the first plan's obstacle.
 pub fn any_of<'a>(
     plans: impl IntoIterator<Item = Plan<'a>>,
     none: impl Into<Finding>,

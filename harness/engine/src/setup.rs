@@ -59,8 +59,8 @@ pub struct Deployed {
     pub(crate) earlier_runs: u32,
     /// The highest position in the plan of any scenario that has disturbed the cluster.
     pub(crate) disturbed_by: Option<usize>,
-    /// The name of a scenario that had an expected failure under a fault on this cluster. Like any other failure, that
-    /// may have damaged the deployment.
+    /// The name of a scenario that had an expected failure during a fault on this cluster. Even an expected failure may
+    /// have damaged the deployment.
     pub(crate) damaged_by: Option<String>,
     /// The replica counts right after the deployment.
     pub(crate) replicas: Replicas,
@@ -71,7 +71,7 @@ pub struct Deployed {
 }
 
 impl Deployed {
-    /// Switches to a release that includes further workloads which controllers have created.
+    /// Switches to `release`, which includes workloads that controllers have created since the deployment.
     pub(crate) fn adopt(&mut self, release: &Arc<Release>, emitter: &Emitter) {
         let connections = Connections::new(self.cluster.clone(), release, emitter.clone());
         connections.add(self.connections.graph().edges().to_vec());
@@ -244,8 +244,8 @@ impl Deployer<'_> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
         let access = cluster.access();
-        // Skip the self-test on a shared cluster: other pods prove that it works, and the run may not create pods
-        // outside of its own namespaces.
+        // Skip the self-test on a shared cluster. The pods that already run there show that the cluster works, and
+        // Gauntlet must not create pods outside of the run's namespaces.
         if !access.is_shared {
             let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), progress);
             let test = test.map_err(|error| error.hint("nothing was deployed; `gauntlet doctor` checks this machine"));
@@ -321,8 +321,8 @@ impl Deployer<'_> {
         Ok(self.release.clone())
     }
 
-    /// Applies objects and installs charts, each phase when what it needs is up.
-    /// Returns the release as it was installed.
+    /// Applies objects and installs charts, phase by phase. A phase begins when the phases that it depends on have
+    /// ended. Returns the release as it was installed.
     async fn install_phases(
         &self,
         stages: &Stages<'_>,

@@ -51,8 +51,8 @@ pub(crate) struct Shared {
 
 impl Shared {
     /// Takes the next scenario for a worker. The first worker starts with the scenarios most likely to fail; the others
-    /// also start long scenarios early, to shorten the run. Of the scenarios that have changed the worker's cluster,
-    /// `disturbed_by` is the position of the one that comes last in the plan.
+    /// also start long scenarios early, to shorten the run. `disturbed_by` is the highest plan index of any scenario
+    /// that has disturbed the worker's cluster.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
         queue::take(&mut self.state.lock().queue, disturbed_by, workers)
@@ -96,8 +96,8 @@ impl Shared {
         self.state.lock().abandoned.clone()
     }
 
-    /// The record of clients that have already passed a control, which this scenario shares with the others of its
-    /// repetition. `None` if the scenario needs a special kind of cluster.
+    /// The record of which clients have already passed a *control*, the phase in which they run without any fault. All
+    /// scenarios of one repetition share this record. `None` if the scenario needs a special kind of cluster.
     pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
         let is_usual = !planned.cluster(&self.options.system).is_particular();
         is_usual.then(|| self.state.lock().controls.entry(planned.repetition).or_default().clone())
@@ -160,7 +160,8 @@ impl Shared {
         planned.scenario.check_manifests(deployment, objects, &answers)
     }
 
-    /// Queues the scenarios of the next version of Kubernetes. A deployment that did not start is tried again there.
+    /// Queues the scenarios for the next version of Kubernetes. If the deployment did not start on the previous
+    /// version, it is tried again on this one.
     pub fn begin(&self, positions: Range<usize>) {
         let first = &self.options.schedule.first;
         let mut durations = BTreeMap::new();
@@ -192,7 +193,7 @@ impl Shared {
         self.state.lock().placements.get(scenario).cloned()
     }
 
-    /// Aborts the run. The first reason counts.
+    /// Aborts the run. If this is called several times, the first reason is kept.
     pub fn give_up(&self, why: AbortReason) {
         let mut state = self.state.lock();
         state.given_up.get_or_insert(why);

@@ -8,7 +8,7 @@ use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Pod;
 use std::sync::Arc;
 
-/// The most pods that each workload had on one node.
+/// For each workload, the largest number of its pods that shared a node right after the deployment.
 pub(crate) struct Spread(Vec<(WorkloadRef, usize)>);
 
 impl Spread {

@@ -72,7 +72,8 @@ pub(crate) async fn run(
     record_unusable_stores(scenario, &planned, &ctx);
     record_duplicate_names(&ctx);
     ctx.observe(|observations| {
-        // If the scenario had nothing to do, these results say why.
+        // If the scenario was marked as not applicable but has one of these results, remove the mark, so that the
+        // verdict reports the result instead of a skip.
         let is_reason = |result: &CheckResult| {
             result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Inconclusive)
         };
@@ -104,8 +105,8 @@ fn record_duplicate_names(ctx: &ResultContext) {
     }
 }
 
-/// Records the unusable stores that the scenario would have tested: those for which it had a plan, and those that its
-/// faults hit.
+/// Records each store that clients cannot use, if the scenario had a plan for the store or one of its faults hit the
+/// store.
 fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, ctx: &InspectionContext) {
     let plans = scenario.plan(planned.overlay_contract()).unwrap_or_default();
     let has_no_plan_left = scenario.plan(ctx.overlay_contract()).is_err();
@@ -162,8 +163,8 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
         && scenario.awaits_answers(with_untestable_only.overlay_contract())
 }
 
-/// Runs the plans, and brings the system to its steady state before each. The promises of a subject that is left out
-/// are recorded as skipped, so that they do not pass on the strength of other subjects.
+/// Runs the plans, and waits for the steady state before each. If a subject is left out, its promises are recorded as
+/// skipped. Otherwise such a promise could pass just because another subject was tested.
 async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(), Error> {
     let count = match scenario.plan(first.overlay_contract()) {
         Ok(plans) => plans.len(),
@@ -226,7 +227,8 @@ async fn prepare(ctx: &mut ScenarioContext) -> Result<bool, Error> {
             Err(error.doing("the system was not in its steady state before the fault"))
         };
     }
-    // Addresses of pods that an earlier scenario replaced must not disturb this one's control.
+    // DNS may still have cached the addresses of pods that an earlier scenario replaced. Stale addresses would fail
+    // this scenario's control, the phase in which clients run without any fault.
     ctx.cluster().flush_dns_cache().await?;
     ctx.find_ways_in().await?;
     ctx.inspection.begin();

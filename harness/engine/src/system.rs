@@ -41,7 +41,7 @@ pub struct System {
     pub overlay: String,
     /// A kustomization or a chart to deploy instead of the overlay: a copy of the overlay with one deliberate defect.
     pub mutant: Option<PathBuf>,
-    /// The load restrictor of the command line. An overlay may turn it off for itself.
+    /// The kustomize load restrictor that the command line sets. An overlay may turn the restriction off for itself.
     pub restrictor: LoadRestrictor,
     /// The Helm values from the command line, for an overlay that is a chart.
     pub chart_settings: chart::Settings,
@@ -60,7 +60,7 @@ pub struct System {
     pub(crate) absent_operators: Arc<AbsentOperators>,
     /// The objects as they were read; set only if Gauntlet has added or removed some.
     pub given: Option<Vec<Value>>,
-    /// Which input each object is from, and their order. An overlay becomes one input when it is modelled.
+    /// The sources of the objects, in order. [`Self::modelled`] turns a plain overlay into a single input.
     pub inputs: Arc<[Input]>,
     /// The charts of all inputs except the last.
     pub earlier_charts: Vec<Arc<Package>>,
@@ -183,7 +183,7 @@ impl System {
         Self { contract: Arc::new(contract), ..self }
     }
 
-    /// Adds the namespaces of these objects, and of its charts, to those that a run creates.
+    /// Adds the namespaces of these objects and of the system's charts to the namespaces that a run creates.
     #[must_use]
     pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
         let mut contract = Contract::clone(&self.contract);
@@ -283,8 +283,9 @@ impl System {
         !self.contract.origin.lists_prerequisites
     }
 
-    /// The name that `--overlay` needs to select this overlay. Manifests without a contract need none. Neither does a
-    /// contract's default overlay, except with a mutant, which may name another overlay.
+    /// The `--overlay` value that selects this overlay. `None` if the option is not needed: there is no contract, or
+    /// this is the default overlay. With a mutant, the default overlay is named too, because a mutant may imply another
+    /// one.
     pub fn overlay_option(&self) -> Option<&str> {
         let is_default = self.contract.for_overlay(None).is_some_and(|default| default.overlay_name == self.overlay);
         (self.contract.is_written() && (!is_default || self.mutant.is_some())).then_some(&self.overlay)

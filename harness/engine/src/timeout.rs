@@ -26,7 +26,8 @@ impl Timeout {
         limit.map(|limit| Self { limit, deadline: Some(Instant::now() + limit.0) }).unwrap_or_default()
     }
 
-    /// Runs a step under the time limit. Only for steps before the first cluster, which leave nothing to clean up.
+    /// Runs a step under the time limit. The step is dropped when the limit expires, so use this only before the first
+    /// cluster is started, while there is nothing to clean up.
     ///
     /// # Errors
     /// The step failed, or the limit expired first.

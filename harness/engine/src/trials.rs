@@ -38,13 +38,13 @@ pub struct Trial {
 pub enum Decision {
     /// Removes the files of the trial with this name. Only its events remain.
     Discard(String),
-    /// Reports the trial as a result of the run. `schedule` is the text of the schedule file that its observations
-    /// name.
+    /// Reports the trial as a result of the run. `schedule` is the content of the schedule file that the trial's
+    /// observations refer to.
     Report { trial: Box<Trial>, schedule: Option<String> },
 }
 
-/// Whether a fault may have affected the system. A trial ignores faults that had no proven effect and are proven to be
-/// healed, so that they do not force a new deployment.
+/// Whether a fault may have affected the system. A trial ignores a fault that had no proven effect and is proven to be
+/// healed, so that such a fault does not force a new deployment.
 pub(crate) fn may_have_left_trace(fault: &FaultRecord) -> bool {
     fault.effect.is_shown() || !fault.healed.is_shown()
 }

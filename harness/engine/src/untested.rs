@@ -1,5 +1,5 @@
-//! Subjects to which a scenario applies, but which it cannot test. Such a subject makes the scenario inconclusive,
-//! unless the user expects the gap.
+//! Records subjects, such as stores, that a scenario should test but cannot. Such a subject makes the scenario
+//! inconclusive, unless the user has declared it as an expected failure.
 
 use crate::context::ResultContext;
 use gauntlet_core::built_in_check::COMPLETE;

@@ -23,7 +23,7 @@ fn has_sync_option(object: &Value, declaration: &Value, option: &str) -> bool {
         || list(&declaration["spec"]["syncPolicy"], "syncOptions").any(|stated| stated == option)
 }
 
-/// Whether an object is created again if the API refuses to update it.
+/// Whether Flux or Argo CD deletes and recreates the object if the API server refuses to update it.
 pub(crate) fn is_forced(object: &Value, inputs: &[Input]) -> bool {
     declaration(object, inputs).is_some_and(|declaration| {
         declaration["spec"]["force"] == true

@@ -223,8 +223,8 @@ fn finish_if_unneeded(shared: &Shared, planned: &Planned) -> bool {
     true
 }
 
-/// Discards an attempt that the load of the run's other workers may have spoilt, and sets the scenario aside for a
-/// retry.
+/// Discards an attempt that may have been disturbed by CPU load from the run's other workers, and sets the scenario
+/// aside for a retry.
 fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     let planned = &shared.planned(queued);
     let scenario = planned.name();
@@ -325,7 +325,7 @@ pub(crate) fn report_start_failure(shared: &Shared, startup_scenario: Option<&Pl
     let Some(StartFailure { planned, checks, facts }) = shared.take_start_failure() else { return false };
     let name =
         startup_scenario.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
-    // These failures cannot be expected failures, because nothing else was tested.
+    // Do not apply the user's expected failures here: nothing else was tested, so the run must not pass.
     let recorded = Observations { checks, ..Observations::default() };
     finish_with(shared, (&name, startup_scenario.unwrap_or(&planned)), recorded, collected(shared, &planned), &facts);
     true
@@ -385,7 +385,8 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         startup::check_images(planned.scenario.info().name, release, &shared.emitter)?;
     }
     let has_zones = planned.cluster(&shared.options.system) == ClusterNeed::Zones;
-    // Keep the number of zones, for workloads that need one zone per pod.
+    // If a zone has several nodes, multiply the node count, so that workloads that need one zone per pod still have
+    // enough zones.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
     let overlay_nodes = options.system.overlay_contract().and_then(|deployment| deployment.overlay.nodes);
     let requested_nodes = options.workers.or(overlay_nodes.map(NonZeroU8::get));
@@ -456,7 +457,7 @@ async fn reuse_or_deploy(
     wanted: ClusterSpec,
     planned: &Planned,
 ) -> Result<Deployed, Failed> {
-    // A run gets the retained cluster only once.
+    // The loop runs at most twice, because `take` returns the retained cluster only once per run.
     let deployed = loop {
         let Some(reused) = reuse.take(&shared.options, planned, deployer.release, &wanted).await? else {
             break deployer.deploy(wanted, shared.capacity.launch().await).await?;
@@ -617,8 +618,8 @@ fn namespaces(shared: &Shared, ctx: &ScenarioContext) -> BTreeSet<String> {
     &shared.release.namespaces() | &ctx.release.namespaces()
 }
 
-/// Returns an error if something other than the deployment may be why checks did not pass. Losing the cluster can fail
-/// a scenario's last checks, and so can Ctrl-C, which also reaches the programs that the scenario runs.
+/// Returns an error if checks may have failed for a reason other than the deployment. For example, a scenario's last
+/// checks can fail because the cluster was lost, or because Ctrl-C also stopped the scenario's child processes.
 async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
     if !observations.errors.is_empty() && observations.checks.iter().any(CheckResult::is_failed) {
         let answer = shared.interrupted.run_until_cancelled(ctx.access().version()).await;
@@ -627,7 +628,8 @@ async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations
     check_runtime(ctx, observations)
 }
 
-/// Checks that did not pass say nothing about the deployment if a node could not create one of its containers.
+/// Returns an error if a check did not pass and a node's container runtime could not create one of the deployment's
+/// containers. The check then says nothing about the deployment.
 fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
     if !observations.checks.iter().any(|check| check.is_failed() || check.outcome == Outcome::Inconclusive) {
         return Ok(());
@@ -638,7 +640,8 @@ fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(
     current.find_map(|pod| runtime_error::of_node_since(pod, ctx.noticed.begun)).map_or(Ok(()), Err)
 }
 
-/// Collects diagnostics after a scenario, if they are due. Returns their directory, and what may explain a failure.
+/// Collects diagnostics after a scenario, unless it ended cleanly or the run was interrupted. Returns the diagnostics
+/// directory, and the facts that may explain a failure.
 async fn diagnose(
     shared: &Shared,
     ctx: &ScenarioContext,
@@ -825,7 +828,7 @@ fn finish_without_running(shared: &Shared, planned: &Planned, verdict: Verdict) 
     finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, None);
 }
 
-/// The name under which a verdict is reported, and the scenario that reproduces it.
+/// The name under which a verdict is reported, and the scenario to rerun in order to reproduce the verdict.
 type Named<'a> = (&'a str, &'a Planned);
 
 fn finish(

@@ -8,8 +8,8 @@ use gauntlet_core::manifests::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Reasons that mean that the controller is still reconciling or the cluster lacks resources. They do not count against
-/// the deployment.
+/// Condition reasons which mean that the controller is still reconciling or the cluster lacks resources. A condition
+/// with such a reason is not treated as a rejection.
 const PENDING_REASONS: [&str; 5] =
     ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
 

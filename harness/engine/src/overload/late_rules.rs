@@ -1,4 +1,5 @@
-//! Detects requests that failed because the cluster updated its Service rules late, and so routed them to deleted pods.
+//! Detects requests that failed because the cluster was late in updating its Service rules (the routing from a Service
+//! to its pods), and so sent the requests to deleted pods.
 
 use super::EVERY;
 use gauntlet_cluster::Cluster;
@@ -28,7 +29,8 @@ impl LateRules {
         let ask = async move {
             loop {
                 let late = cluster.late_service_rules().await;
-                // The list is also empty if the cluster did not answer.
+                // Keep the previous list if the new one is empty, because that may mean that the cluster did not
+                // answer.
                 if !late.is_empty() {
                     sender.send_replace(late);
                 }

@@ -1,5 +1,6 @@
-//! Decides whether CPU overload explains an exceeded limit. The limits assume enough CPU: a store that stalls for
-//! seconds elects its leader late and considers its peers failed. Does no I/O.
+//! Decides whether CPU overload explains why a check exceeded a limit, such as the allowed downtime. The limits assume
+//! that there is enough CPU. For example, a store that stalls for seconds elects its leader late, and treats healthy
+//! peers as failed. Does no I/O.
 
 use super::pressure::{Pressure, Readings};
 use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
@@ -15,18 +16,20 @@ findings! {
                     processors");
 }
 
-/// A limit exceeded by more than this factor counts as failed, unless the pressure was extreme and sustained.
+/// If a limit is exceeded by more than this factor, the check stays failed, unless the CPU pressure was extreme and
+/// sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
-/// A start that fails sooner than this would fail on any machine: programs and probes wait about this long for
-/// dependencies, and every machine is busy while all pods start.
+/// CPU pressure is blamed for a failed start only if the start took at least this long. Programs and probes wait about
+/// this long for dependencies, so an earlier failure would happen on any machine. High pressure alone proves little,
+/// because every machine is busy while all pods start.
 const SLOW_START_US: u64 = 60_000_000;
 
-/// How long after a request was sent CPU pressure can still explain its timeout. A starved client was measured to take
-/// this long to give up.
+/// CPU pressure up to this long after a request was sent can explain why the request timed out. In measurements, a
+/// client that was starved of CPU took this long to give up.
 const IN_FLIGHT_US: u64 = 5_000_000;
 
-/// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
+/// When extreme pressure lasts this long, liveness probes fail and stores are restarted, so their clients fail too.
 const SUSTAINED_US: u64 = 60_000_000;
 
 /// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded. Extreme CPU
@@ -50,7 +53,7 @@ pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us
     )
 }
 
-/// Changes a failed result about failed probes or restarts to inconclusive if it follows sustained extreme pressure.
+/// For a check of probes or restarts: changes a failure to inconclusive if it follows sustained extreme CPU pressure.
 pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let at_us = moment_us(&result, now_us);
     inconclusive_under(result, sustained(readings, at_us, at_us))
@@ -64,7 +67,7 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
 fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
     let Some(pressure) = pressure else { return result };
     result.inconclusive_because(Overloaded {
-        // The value is small and not negative.
+        // The cast is safe, because the value is small and not negative.
         runnable: pressure.runnable.round() as u32,
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
     })
@@ -125,7 +128,8 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
     } else if let Some(Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. }) = finding.read() {
         (lost as f64 * 100.0 / acknowledged as f64 / percent, at_us, at_us)
     } else if let Some(FailedRequests { failed, of, limit_percent, in_short_bursts: true }) = finding.read() {
-        // A stall of the machine fails the requests that are in flight, and no later ones.
+        // Only short bursts of failures qualify, because a stall of the machine fails only the requests that are in
+        // flight.
         (failed as f64 * 100.0 / of as f64 / limit_percent, at_us, at_us)
     } else {
         // `at_us` is the time of the check, soon after the last job finished. How late the jobs were is unknown.

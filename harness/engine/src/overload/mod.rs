@@ -123,7 +123,7 @@ fn why_late(
     let late = timeouts::only_late(events, pods, since, now)?;
     let pressure =
         readings.during(late.from_us, late.to_us).filter(|pressure| pressure.explains_timeout(late.timeout))?;
-    // The values are small and not negative.
+    // The cast is safe, because the values are small and not negative.
     let rounded = |number: f64| number.round() as u32;
     Some(Finding::from(BusyProcessors {
         pods: pods.iter().map(|pod| pod.name_any()).collect(),

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The typical duration of an exec probe on an idle machine; other probes take less.
 const PROBE_DURATION: Duration = Duration::from_millis(200);
 
-/// The shortest interval considered: any machine is busy for a few seconds when pods start.
+/// Pressure is averaged over at least this interval, because any machine is busy for a few seconds when pods start.
 const SHORTEST_US: u64 = 10_000_000;
 
 /// The number of runnable tasks is sampled only at instants. The samples count as representative of an interval only if
@@ -99,8 +99,8 @@ impl Readings {
         self.0.first().is_some_and(|first| first.at_us <= at_us)
     }
 
-    /// The pressure between these times, in microseconds since 1970, or in the last ten seconds before `to_us` where
-    /// that is longer. `None` where too little of it was measured.
+    /// The pressure between these times, which are in microseconds since 1970. A shorter interval is extended to the
+    /// ten seconds before `to_us`. `None` if the samples cover less than five seconds.
     pub fn during(&self, from_us: u64, to_us: u64) -> Option<Pressure> {
         let from_us = from_us.min(to_us.saturating_sub(SHORTEST_US));
         let first = self.0.partition_point(|reading| reading.at_us <= from_us).saturating_sub(1);

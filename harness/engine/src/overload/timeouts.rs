@@ -72,7 +72,8 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
     let first = times.iter().map(|(first, _)| *first).min()?;
     let last = times.iter().map(|(_, last)| *last).max()?;
     let us = |time: Timestamp| u64::try_from(time.as_microsecond()).unwrap_or(0);
-    // Event times have a resolution of one second and mark the end of an attempt.
+    // An Event is recorded when the probe ends, so start the interval one probe timeout earlier. End it one second
+    // later, because Event times have a resolution of one second.
     let waited = u64::try_from(timeout.as_micros()).unwrap_or(0);
     Some(Late { from_us: us(first).saturating_sub(waited), to_us: us(last) + 1_000_000, timeout })
 }
@@ -141,7 +142,7 @@ mod tests {
             ("command timed out: \"redis-cli ping\" timed out after 1s".into(), true),
             ("timeout: health rpc did not complete within 1s".into(), true),
             ("service unhealthy (responded with \"NOT_SERVING\")".into(), false),
-            // What a command prints.
+            // The output of an exec probe's command, not a timeout that the kubelet reports.
             ("the database has a context deadline exceeded".into(), false),
             (String::new(), false),
         ] {

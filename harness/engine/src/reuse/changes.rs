@@ -10,22 +10,24 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Workloads that replace a pod that is deleted.
+/// Kinds of workloads whose controller replaces a deleted pod.
 const CONTROLLERS: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
 
-/// Workloads that run again only if they are created again.
+/// Kinds of workloads that must be recreated to run again.
 const TASKS: [&str; 3] = ["Job", "CronJob", "Pod"];
 
 const CONFIGURATION: [&str; 2] = ["ConfigMap", "Secret"];
 
-/// The other kinds that can be updated on a reused cluster. Most kinds cannot, because their old version has lasting
-/// effects: a connection outlives a Service or a NetworkPolicy, and a pod outlives the rules that admitted it.
+/// Besides workloads and configuration, the only kinds that can be updated on a reused cluster. For most other kinds,
+/// the old version has lasting effects. For example, open connections survive a change to a Service or a NetworkPolicy,
+/// and running pods survive a change to admission rules.
 const SAFE_TO_UPDATE: [&str; 2] = ["PodDisruptionBudget", "Ingress"];
 
 /// What is deployed on a cluster, as digests by name.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Contents {
-    /// The settings that cannot change on a running cluster. A setting comes before those that are derived from it.
+    /// The settings that cannot change on a running cluster, each with its digest. Only the first changed setting is
+    /// reported, so a setting is listed before the settings that are derived from it.
     pub fixed: Vec<(String, String)>,
     pub images: BTreeMap<String, String>,
     pub objects: BTreeMap<String, Entry>,
@@ -37,7 +39,8 @@ pub struct Entry {
     pub reference: Value,
     pub digest: String,
     pub is_of_chart: bool,
-    /// Whether the object is a store's workload. A store reads some of its settings only while it has no data.
+    /// Whether the object is a store's workload. Changing a store needs a new cluster, because a store reads some of
+    /// its settings only when it first starts without data.
     pub is_store: bool,
 }
 
@@ -52,7 +55,7 @@ impl Entry {
 /// The steps of a rollout, in their order.
 #[derive(Default)]
 pub struct Changes {
-    /// Objects that are gone, and workloads that are created again.
+    /// Objects that the new deployment no longer has, and workloads that must be recreated.
     pub deleted: Vec<Value>,
     pub applied: Vec<Value>,
     /// Workloads that only need new pods.

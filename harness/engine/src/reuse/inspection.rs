@@ -40,7 +40,8 @@ pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, ch
     staying.retain(|kept| kept.is_serving() && changes.objects().all(|object| workload(object) != *kept));
     let view = View::watch(access);
     view.complete().await;
-    // A container that has only just started is no obstacle: the steady state is awaited later.
+    // `Timestamp::MAX` accepts containers that have only just started. That is safe, because the run waits for the
+    // steady state later.
     let unready = unmet_conditions(&staying, &view.snapshot(), Timestamp::MAX).pop();
     unready
         .map_or(Ok(()), |workload| Err(Error::harness(format!("the retained cluster has not recovered: {workload}"))))

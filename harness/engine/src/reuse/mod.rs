@@ -43,7 +43,7 @@ findings! {
     ClusterNotReused { why: String } = "cluster-not-reused" => format!("deployed on a new cluster: {why}");
 }
 
-/// How long a retained cluster may take to show that it can be used.
+/// The timeout for checking a retained cluster and taking it over.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
 /// A run's exclusive access to the cluster that is retained for its deployment.
@@ -61,8 +61,8 @@ pub(crate) struct Reused {
     pub earlier_runs: u32,
     /// See [`Cluster::found`].
     pub found: BTreeMap<String, String>,
-    /// The calls of the pods that are not replaced. Their connections are already open, so they would not be observed
-    /// again.
+    /// The connections that earlier runs observed from pods that are not replaced. These connections are already open,
+    /// so this run would not observe them.
     pub calls: Vec<Edge>,
 }
 
@@ -155,7 +155,7 @@ impl Reuse {
         }
     }
 
-    /// Leaves a cluster to the next run. Returns whether the cluster is fit for reuse.
+    /// Saves the record, so that the next run can take over the cluster. Returns whether the cluster is fit for reuse.
     pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
         let Some(record) = self.record.lock().clone().filter(|record| record.cluster == cluster && record.is_intact)
         else {
@@ -175,7 +175,8 @@ fn remark(emitter: &Emitter, remark: impl Into<Finding>) {
     emitter.emit(Event::Remark { remark: remark.into() });
 }
 
-/// Whether a scenario checks pod restarts or the spread of pods over nodes, which earlier use of the cluster changes.
+/// Whether earlier use of the cluster could affect the scenario's result. That is the case if the scenario depends on
+/// how pods are spread over nodes, or if it checks for pod restarts on a cluster that has had faults.
 fn sees_history(planned: &Planned, deployment: OverlayContract<'_>, has_had_faults: bool) -> bool {
     let info = planned.scenario.info();
     let needs = [info.needs, &planned.scenario.further_needs(deployment)].concat();

@@ -15,15 +15,15 @@ use std::path::{Path, PathBuf};
 #[serde(default)]
 pub struct Record {
     pub cluster: String,
-    /// Whether the deployment is up, no scenario was aborted, and all faults are healed. The file has this flag only
-    /// between runs, so a run that is killed leaves it unset.
+    /// Whether the deployment is up, no scenario was aborted, and all faults are healed. A run clears this flag in the
+    /// file when it begins and sets it when it ends, so the flag stays unset if the run is killed.
     pub is_intact: bool,
     pub has_had_faults: bool,
     pub has_operators: bool,
     /// How many runs have used the cluster.
     pub runs: u32,
     pub contents: Contents,
-    /// The digests of the objects as the API had them in the steady state, by name.
+    /// The digest of each object, by name, as read from the API server once the deployment was in its steady state.
     pub live: BTreeMap<String, String>,
     /// See [`gauntlet_cluster::Cluster::found`].
     pub found: BTreeMap<String, String>,

@@ -11,7 +11,8 @@ use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
 
-/// Starts deleting the clients of earlier runs. This run's clients use different namespaces, so nothing waits for that.
+/// Starts deleting the namespaces of earlier runs' test clients. There is no need to wait for the deletion, because
+/// this run's clients use different namespaces.
 pub async fn delete_clients(access: &Access) -> Result<(), Error> {
     let doing = || "cannot delete the clients of earlier runs";
     let api: Api<Namespace> = Api::all(access.client.clone());

@@ -18,7 +18,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long the other workloads must stay up: longer than a program that fails at startup needs to exit.
+/// How long all other workloads must stay up before Gauntlet stops waiting for the dependents. A program that fails at
+/// startup exits sooner than this.
 const OTHERS_UP_FOR: Duration = Duration::from_secs(15);
 
 impl Start<'_> {
@@ -57,8 +58,8 @@ impl Start<'_> {
         calls.map_or_else(|| absent.dependents().clone(), |calls| absent.dependents_with(&calls))
     }
 
-    /// The names of the workloads that cannot be waiting for another: they make no calls, and have no PVC that another
-    /// workload may fill.
+    /// The names of the workloads that cannot be waiting for any other workload. Such a workload opens no connections,
+    /// and has no PVC that another workload might write to.
     pub(super) async fn isolated(&self) -> BTreeSet<String> {
         let Some(mut calls) = self.calls().await else { return BTreeSet::new() };
         let all = Manifest::rendered(self.system.known_objects());
@@ -73,7 +74,8 @@ impl Start<'_> {
         workloads.iter().map(|workload| workload.name.to_owned()).collect()
     }
 
-    /// All calls that pods have tried. Only a simulated cluster shows them.
+    /// All connections that pods have attempted. `None` unless the cluster is simulated, because other clusters do not
+    /// report connections.
     async fn calls(&self) -> Option<Graph> {
         if !self.cluster.is_simulated() {
             return None;
@@ -108,7 +110,7 @@ pub(super) struct DependentsTimer {
 }
 
 impl DependentsTimer {
-    /// The workloads that are awaited, and the problems that no absent operator explains.
+    /// Returns the workloads that Gauntlet must still wait for, and the problems that no absent operator explains.
     pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
         let dependents = start.dependents().await;
         problems.retain(|problem| cause(start.system, &dependents, problem).is_none());

@@ -39,10 +39,11 @@ findings! {
     HelmFailed { message: String } = "helm-failed" => message;
 }
 
-/// Helm's own limit for each hook. A deployment that may take longer to start gets that time.
+/// Helm's default timeout for each hook. If the contract allows the deployment more time to start, that time is used
+/// instead.
 const HOOK_ENDS_WITHIN: Duration = Duration::from_secs(300);
 
-/// How many hooks may use up their time before Helm itself counts as stuck.
+/// Helm itself counts as stuck once the command has run for this many hook timeouts.
 const MAX_SLOW_HOOKS: u32 = 6;
 
 /// How long the watch cache may take to show a failure that Helm has seen.
@@ -121,7 +122,8 @@ impl HelmRun<'_> {
         self.start.system.contract.steady_state.within.0.max(HOOK_ENDS_WITHIN)
     }
 
-    /// The hooks, and the workloads that exist so far: a hook may wait for them.
+    /// The hooks, and the workloads that exist so far. The workloads are included because a hook may be waiting for
+    /// them.
     fn watched(&self, hooks: &Hooks<'_>, snapshot: &Snapshot) -> Vec<WorkloadRef> {
         let created = self.start.workloads.iter().filter(|workload| workload.exists(snapshot)).cloned();
         hooks.created(snapshot).into_keys().chain(created).collect()
@@ -202,8 +204,8 @@ impl HelmRun<'_> {
         judged
     }
 
-    /// Whether a Secret is missing that the chart expects its user to create. Gauntlet generates such Secrets only for
-    /// the installation.
+    /// Whether the cause is a missing Secret that the chart expects its user to create. Gauntlet generates such Secrets
+    /// only if they are needed for the installation, so a later hook may lack one.
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
         let mut secrets =
@@ -215,8 +217,9 @@ impl HelmRun<'_> {
     }
 }
 
-/// Finds a hook that would wait forever for a Secret that its own chart creates later. The run would not reveal this,
-/// because Gauntlet generates the Secret up front.
+/// Finds a pre-install hook that would wait forever for a Secret, because the chart creates the Secret's source (such
+/// as a SealedSecret) only after the hook. Running Helm would not reveal this, because Gauntlet generates the Secret up
+/// front.
 fn hook_before_source(objects: &[Value]) -> Option<Finding> {
     let is_early = |manifest: &Manifest| {
         manifest.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))

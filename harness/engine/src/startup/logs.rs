@@ -56,7 +56,7 @@ impl StartLogs {
             // `false` selects the current instance of the container, not the previous one.
             match exec::logs(start.cluster.access(), place, false, Some(LINES)).await {
                 Ok(tail) => startup.read_log(Instant::now(), workload, &tail),
-                // The workload then gets the same timeout as one that logs nothing.
+                // If the log cannot be read, the workload gets the same timeout as a workload that logs nothing.
                 Err(error) => tracing::debug!(%error, "the log of {place} cannot be read"),
             }
         }

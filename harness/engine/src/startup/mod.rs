@@ -53,14 +53,15 @@ findings! {
         => "the API refused {finding}";
 }
 
-/// The scenario under which a deployment that does not come up is reported, whichever scenario it was started for.
+/// If the deployment does not come up, the failure is reported under this scenario, no matter which scenario needed the
+/// deployment.
 pub const SCENARIO: &str = "deployment.ready";
 
 /// Interval between checks for startup problems.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// When a deployment is certain to fail, pods with failing probes are reported too, but only if this much time has
-/// passed. Until then, most programs are still starting.
+/// When a deployment is certain to fail, pods with failing probes are reported too, but only if the start has taken at
+/// least this long. Before that, most programs are still starting.
 const PROBED_FOR: Duration = Duration::from_secs(30);
 
 /// Lines of a container's log that a result quotes.
@@ -69,7 +70,7 @@ const LINES: usize = 5;
 /// Number of log lines to read. The redactor may need earlier lines to recognize a secret.
 const READ_LINES: i64 = 50;
 
-/// Maximum number of workloads to report. Further ones are often just waiting for these.
+/// Maximum number of failing workloads to report. Any further workloads are often just waiting for the reported ones.
 const NAMED: usize = 8;
 
 /// Why a deployment is not up.
@@ -121,7 +122,8 @@ pub(crate) struct Start<'a> {
     /// All expected workloads, whether from the overlay or created by something else.
     pub workloads: &'a [WorkloadRef],
     pub namespaces: &'a BTreeSet<String>,
-    /// The user set the number of nodes, so insufficient capacity is not Gauntlet's error.
+    /// Whether the user set the number of nodes. If so, a lack of capacity is blamed on the deployment, not on
+    /// Gauntlet.
     pub has_given_size: bool,
     pub cluster: &'a dyn Cluster,
     pub view: &'a View,
@@ -171,7 +173,7 @@ impl Start<'_> {
         })
     }
 
-    /// Why the workloads are not up, for a caller that has waited for them itself, up to `within`.
+    /// Explains why the workloads are not up. The caller has already waited for them for up to `within`.
     pub async fn explain(
         &self,
         deployment: OverlayContract<'_>,
@@ -221,7 +223,8 @@ impl Start<'_> {
             let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
             certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
             if self.is_any_tolerated(&mut startup, &certain, &snapshot).await {
-                // The crashing programs may only be waiting for the container that a delay of the cluster has held up.
+                // Ignore all crashes for now: the other programs may be crashing only because they need the delayed
+                // container.
                 certain.retain(|problem| !problem.is_crash());
             }
             if certain.is_empty() {
@@ -262,8 +265,9 @@ impl Start<'_> {
         [problems(self.workloads, snapshot, existing), retried_jobs(self.workloads, snapshot)].concat()
     }
 
-    /// Turns problems into check results. `ended_after` is the elapsed time if the wait ended before its timeout. Other
-    /// startup problems, which may still resolve, are then reported too, so that users can fix them together.
+    /// Turns problems into check results. `ended_after` is the elapsed time if the wait ended before its timeout. In
+    /// that case, the current problems of other workloads are reported too, as inconclusive, so that users can fix
+    /// everything at once.
     async fn judge(
         &self,
         deployment: OverlayContract<'_>,
@@ -286,7 +290,8 @@ impl Start<'_> {
         let all = problems.drain(..).map(|problem| (problem, Outcome::Failed));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Inconclusive)));
         let (mut all, dependent_results) = self.set_dependents_aside(deployment, all.collect()).await;
-        // Always report a workload with generated values, even if many workloads that wait for it fill the list.
+        // The list is truncated below. Keep one workload that uses generated values in it, because the other workloads
+        // may just be waiting for that workload.
         let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
         if let Some(at) = all.iter().position(|(problem, _)| has_generated(problem)).filter(|at| *at >= NAMED) {
             all.swap(at, NAMED - 1);
@@ -372,7 +377,8 @@ impl Start<'_> {
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
         let mut resolved_images = self.system.resolved_images.clone();
         if !self.system.contract.packaged_programs {
-            // If these images cannot be listed, failures of pods that controllers created count as usual.
+            // Add the images of pods that controllers created. If these images cannot be listed, failures of those pods
+            // are judged without this information.
             resolved_images.extend(self.cluster.late_images().await.unwrap_or_default());
         }
         // Exit codes from 128 up mean that a signal killed the container.
@@ -434,7 +440,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
     let Some(pod) = &problem.pod else { return vec![] };
     let Some(container) = &problem.container else { return vec![] };
     let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
-    // A controller may have created its Secrets a moment ago.
+    // Read the Secrets again for redaction, because a controller may have created new ones a moment ago.
     if let Err(error) = learn_secrets(access, redactor, &[place.namespace.to_owned()].into()).await {
         return vec![format!("the log is not shown, since it cannot be redacted: {error}")];
     }
@@ -469,8 +475,8 @@ fn has_invalid_pod_spec(problem: &Problem, snapshot: &Snapshot) -> bool {
     is_misconfigured || runtime_error::has_mistake(pod)
 }
 
-/// Whether a problem cannot be caused by another workload that does not start. The `isolated` workloads wait for no
-/// other workload. The `creators` may be responsible for creating a missing object.
+/// Whether the problem is the workload's own, and cannot be a consequence of another workload failing to start. The
+/// `isolated` workloads wait for no other workload. The `creators` are workloads that might create a missing object.
 fn is_independent(problem: &Problem, isolated: &BTreeSet<String>, creators: &BTreeSet<WorkloadRef>) -> bool {
     match &problem.cause {
         StartupCause::MissingObject { .. } => creators.iter().all(|creator| *creator == problem.workload),
@@ -481,7 +487,8 @@ fn is_independent(problem: &Problem, isolated: &BTreeSet<String>, creators: &BTr
     }
 }
 
-/// The workloads with problems whose ServiceAccount one of the `objects` binds to a role.
+/// The failing workloads that might create Kubernetes objects, because a role binding in `objects` names their
+/// ServiceAccount.
 fn creators(problems: &[(Problem, Outcome)], snapshot: &Snapshot, objects: &[Value]) -> BTreeSet<WorkloadRef> {
     let has_role = |problem: &&Problem| {
         let spec = problem.pod_in(snapshot).and_then(|pod| pod.spec.as_ref());
@@ -584,7 +591,8 @@ fn result(
     check.with_outcome(outcome, not_started(problem, log, late))
 }
 
-/// The delays of the cluster that may explain why a pod has not started.
+/// Delays caused by the cluster, such as a slow image pull or a stale DNS answer, that may explain why a pod has not
+/// started.
 #[derive(Default)]
 pub struct StartupDelays {
     /// The container exited so early that NetworkPolicies may not have admitted its pod yet.

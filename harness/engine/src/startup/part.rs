@@ -27,9 +27,9 @@ impl Part {
     }
 }
 
-/// Whether a problem is reported as a problem of this part. Problems of the workloads `beside` the part are not.
-/// Neither is a missing object while those workloads are starting, because a later wave of their application may still
-/// create it.
+/// Whether a problem is reported for this part. A problem is not reported if it belongs to one of the workloads
+/// `beside` the part. A missing object is also not reported while those workloads are starting, because a later sync
+/// wave of their application may still create the object.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
     let is_starting = |workload: &WorkloadRef| {
         workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload)
@@ -40,8 +40,8 @@ pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Pr
 }
 
 impl Start<'_> {
-    /// Checks that no workload needs a Secret whose source is in a later wave. The run would not reveal this, because
-    /// Gauntlet generates such Secrets up front.
+    /// Checks that no workload needs a Secret whose source (such as a SealedSecret) is in a later sync wave. Deploying
+    /// would not reveal this, because Gauntlet generates such Secrets up front.
     ///
     /// # Errors
     /// The workloads that need such a Secret.
