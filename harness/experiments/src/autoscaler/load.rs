@@ -1,5 +1,5 @@
-//! High CPU usage in a workload that is scaled on CPU. Its autoscaler must scale up to its maximum, and all pods must
-//! become ready, which shows that quotas, nodes and placement rules allow for them.
+//! Simulates high CPU usage in a workload that is scaled on CPU. The autoscaler must scale up to its maximum, and all
+//! pods must become ready. This shows that quotas, nodes and placement rules leave room for that many pods.
 
 use super::pace;
 use super::replicas::ReplicaHistory;
@@ -40,7 +40,7 @@ findings! {
         => "the autoscaler has no target for CPU utilization, or no room to add pods";
 }
 
-/// An autoscaler at least doubles the pods every 15 s, unless its manifest says otherwise.
+/// The timeout for reaching the maximum. By default, an autoscaler can at least double the number of pods every 15 s.
 const SCALED_WITHIN: Duration = Duration::from_secs(300);
 
 /// Scale-up counts as stalled after this long without a new pod.
@@ -189,9 +189,9 @@ impl Maximum {
         let Some(shortfall) = self.shortfall.clone() else { return self.check.passed(AsExpected) };
         let late = timed_out(READY_WITHIN, shortfall);
         match &self.quota {
-            // A simulated node's capacity is only declared, and a real cluster may add nodes.
+            // Inconclusive, because the capacity of a simulated node is made up, and a real cluster may add nodes.
             _ if self.lacks_only_room && self.is_simulated => self.check.inconclusive(late),
-            // Real nodes have the size of the machine that runs the test, so a rerun would not help.
+            // Skipped, because these nodes are limited by the machine that runs the test, so a rerun would not help.
             _ if self.lacks_only_room => self.check.skipped(late),
             Some(quota) => self.check.failed(quota.clone()),
             None => self.check.failed(late),

@@ -61,8 +61,8 @@ impl Pace {
     pub fn check(&self) -> Option<CheckResult> {
         let Self { check, steps, maximum, now, .. } = self;
         Some(match ScaleUp::from_rules(&self.rules).judge(steps, *maximum, self.loaded, *now) {
-            // The next step may still come in time, so there is no result. The check of the maximum reports that the
-            // wait ended first.
+            // The autoscaler may still add pods in time, so there is no result yet. The `maximum-starts` check reports
+            // that the wait ended before the maximum was reached.
             None if steps.last().is_none_or(|(_, pods)| pods < maximum) => return None,
             None => check.passed(AsExpected),
             Some(RateDeviation::TooFast { pods, allowed }) => check.failed(AddedTooFast { pods, allowed }),

@@ -48,7 +48,7 @@ findings! {
 /// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
 const LOAD_FACTOR: u32 = 4;
 
-/// An autoscaler that sees the load adds pods at once, unless its manifest says otherwise.
+/// The timeout for the first added pod. By default, an autoscaler adds pods as soon as it sees the load.
 const ADDED_WITHIN: Duration = Duration::from_secs(90);
 
 /// The longest wait for a scale-down.
@@ -71,7 +71,8 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     Ok(testable)
 }
 
-/// The load for this autoscaler. Healing the fault sets the replica count at which the autoscaler should end.
+/// The fault that simulates load for this autoscaler. Healing the fault resets the replica count to the autoscaler's
+/// minimum, or to the original count if scale-down is disabled.
 pub fn fault(target: &Target) -> LoadPods {
     let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
     let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);

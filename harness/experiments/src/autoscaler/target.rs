@@ -30,7 +30,8 @@ findings! {
     pub NoCpuAutoscaler = "no-cpu-autoscaler" => "no autoscaler can scale up on CPU usage";
 }
 
-/// Timeout for an autoscaler to get pod metrics: they are scraped every 15 s, and not in a pod's first seconds.
+/// Timeout for an autoscaler to get pod metrics. Metrics are scraped every 15 s, and a pod has none in its first
+/// seconds.
 const MEASURED_WITHIN: Duration = Duration::from_secs(90);
 
 /// An autoscaler, and what it scales.
@@ -104,7 +105,7 @@ pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Resul
     Ok(found)
 }
 
-/// Target CPU utilization, in percent of the request. An autoscaler without metrics scales on CPU.
+/// Target CPU utilization, in percent of the request. An autoscaler without `spec.metrics` scales on CPU.
 fn target_utilization(spec: &Value) -> Option<u32> {
     /// The Kubernetes default.
     const DEFAULT: u32 = 80;
@@ -135,7 +136,8 @@ impl Target {
         check.when(LOADED).about(Subject::workload(&self.scaled.name))
     }
 
-    /// The promise id and the contract's `scaleUp` or `scaleDown` rules for `spec.behavior`.
+    /// The rules that the contract promises for this autoscaler's `spec.behavior`, and the id of that promise.
+    /// `direction` is `scaleUp` or `scaleDown`.
     pub fn promised_rules<'a>(&self, ctx: &'a ScenarioContext, direction: &str) -> Option<(&'a str, &'a Value)> {
         let deployment = ctx.overlay_contract();
         let all = Manifest::rendered(ctx.deployed_objects());

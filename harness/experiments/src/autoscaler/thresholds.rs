@@ -1,6 +1,6 @@
-//! Whether autoscalers act at the promised targets: they add no pod while CPU and memory usage are below them, and add
-//! pods once either is above. Each step takes one evaluation by the autoscaler, whose status has both the usage that it
-//! saw and its decision.
+//! Checks that autoscalers act at the promised utilization targets. An autoscaler must add no pod while CPU and memory
+//! usage are below the targets, and must add pods once either is above. Each usage level needs only one evaluation by
+//! the autoscaler, because its status shows both the usage that it saw and its decision.
 
 use super::target::{Target, targets};
 use gauntlet_chaos::load::LoadPods;
@@ -25,7 +25,7 @@ const DECIDES_WITHIN: Duration = Duration::from_secs(60);
 /// evaluations.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
 
-/// Simulated usage in percent of the requests, and whether pods must be added at it.
+/// A level of simulated usage, in percent of the requests, and whether the autoscaler must add pods at that level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Step {
     cpu: u32,
@@ -37,7 +37,8 @@ struct Step {
 /// resource without a promise stays idle.
 fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
     let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
-    // Beyond the autoscaler's tolerance of 10 %, also after it has rounded down.
+    // Exceed the target by more than the autoscaler's tolerance of 10 %, even after the autoscaler rounds the usage
+    // down.
     let above = |target: u32| target * 115 / 100 + 2;
     let low = Step { cpu: below(cpu), memory: below(memory), adds: false };
     let by_cpu = cpu.map(|target| Step { cpu: above(target), adds: true, ..low });
@@ -169,7 +170,7 @@ fn decision(
 /// The autoscaler has not decided in time.
 #[derive(Clone, Serialize, Deserialize)]
 struct NoDecision {
-    /// Whether only more time was needed.
+    /// Whether `spec.behavior.scaleUp` was delaying the scale-up, so that the autoscaler only needed more time.
     is_delayed: bool,
     finding: Finding,
 }

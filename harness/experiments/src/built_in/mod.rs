@@ -1,5 +1,5 @@
-//! The scenarios that are files in `scenarios/experiments`. A scenario is a name that users select, the files that it
-//! runs, and the subjects for which it runs them.
+//! The built-in scenarios that are defined by YAML files in `scenarios/experiments`. Each scenario has a name by which
+//! users select it, a list of files to run, and the subjects (such as stores) to run them for.
 
 mod index;
 mod promises;
@@ -109,7 +109,8 @@ impl Scenario for BuiltIn {
         }
     }
 
-    /// The scenario that replaces a fixed primary also warns of servers that have no replica at all.
+    /// If an experiment replaces a fixed primary, the plans also include warnings about servers that have no replica at
+    /// all.
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let applies_to = |store: &Store| self.is_for(store);
         let mut plans: Vec<Plan<'a>> =

@@ -32,8 +32,8 @@ fn ids<'a>(promises: impl IntoIterator<Item = &'a Ref>) -> Vec<&'a str> {
     promises.into_iter().map(|promise| promise.as_str()).collect()
 }
 
-/// The ids of the promises that the experiment tests. They depend on the experiment's first step: on its first fault,
-/// and on its placeholder.
+/// The ids of the promises that the experiment tests. They are determined by the first fault and the placeholder of the
+/// experiment's first step.
 pub fn of<'a>(deployment: OverlayContract<'a>, entry: &Schedule) -> Promises<'a> {
     let Some(step) = entry.steps.first() else { return Ok(vec![]) };
     let of_records = || calls::of_records(deployment);

@@ -1,4 +1,4 @@
-//! The dependencies between workloads, and which of them can fail at the same time. Pure.
+//! Finds the dependencies between workloads, and groups those that can be disrupted at the same time. Does no I/O.
 
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::connections::{Edge, Peer};
@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 pub struct Dependency {
     pub caller: WorkloadRef,
     pub callee: WorkloadRef,
-    /// Ports of the callee's pods; empty if any of them may be meant.
+    /// The ports that are called on the callee's pods. Empty if they are unknown, so that any port may be in use.
     pub ports: BTreeSet<u16>,
 }
 
@@ -37,9 +37,9 @@ pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[Work
     all
 }
 
-/// Groups the dependencies so that those in one group do not affect each other. Two dependencies affect each other if
-/// they have the same caller, or if one caller depends on the other, even indirectly. A failure of that caller could
-/// then have either cause.
+/// Groups the dependencies so that those in one group can be disrupted together. Two dependencies go into different
+/// groups if they have the same caller, or if one caller depends on the other, even indirectly. Otherwise, if a caller
+/// failed, it would be unclear which disruption was the cause.
 pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
     let affect =
         |a: &Dependency, b: &Dependency| reaches(all, &a.caller, &b.caller) || reaches(all, &b.caller, &a.caller);

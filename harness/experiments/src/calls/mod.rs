@@ -1,6 +1,6 @@
 //! Finds which workloads of the running deployment call which others, and builds the faults that disturb these calls.
 //!
-//! - `edges`: the dependencies in the graph of connections, and which can fail at the same time (pure)
+//! - `edges`: extracts dependencies from the connection graph, and groups those that can be disrupted together
 
 pub mod edges;
 
@@ -45,7 +45,8 @@ pub fn of_records(deployment: OverlayContract<'_>) -> Vec<&str> {
     deployment.records().map(|records| deployment.contract.promise_of(records.promise())).collect()
 }
 
-/// Whether the contract has `records`, or has a promise that has this id or lists it as a built-in check.
+/// Whether the contract asks for the built-in check `id`. It does if it has `records`, or if one of its promises has
+/// this id or lists this check.
 pub fn is_promised(deployment: OverlayContract<'_>, id: &str) -> bool {
     !deployment.promises_with_id(id).is_empty() || !of_records(deployment).is_empty()
 }
@@ -67,8 +68,8 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     graph.add(ctx.recent_calls().await?.edges().to_vec());
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
-    // A stub's reaction to a fault says nothing about the real program, so its calls are tested only if the contract
-    // asks for that.
+    // A stub's reaction to a fault says nothing about the real program, so a stub's calls are tested only if the user
+    // selected the scenario or the contract asks for it.
     let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.overlay_contract(), built_in_check.id);
     let is_requested =
         ctx.is_selected || [SURVIVES_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);

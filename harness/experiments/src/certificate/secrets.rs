@@ -33,7 +33,8 @@ impl File {
     }
 }
 
-/// The renewal of the Secret with this name, in each namespace that has one.
+/// The faults that renew the certificate in the Secret with this name: one fault for each namespace that has the
+/// Secret.
 ///
 /// # Errors
 /// No Secret of that name has a certificate.

@@ -43,7 +43,7 @@ fn ready_pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<String> {
     workload.pods(&ctx.view().snapshot()).filter(|pod| is_ready(pod)).map(|pod| pod.name_any()).collect()
 }
 
-/// Tries every port of one pod of each workload, with a name of each certificate.
+/// Finds the TLS servers. Connects to every port of one pod of each workload, once for each certificate's host name.
 ///
 /// # Errors
 /// The Secrets cannot be listed, or a port cannot be forwarded.

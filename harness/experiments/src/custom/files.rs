@@ -1,4 +1,4 @@
-//! Finds the tests of a deployment, and reads them with the files of objects that they name.
+//! Finds and reads the user's tests for a deployment, including the manifest files that the tests refer to.
 
 use super::Test;
 use crate::schedule::{self, Schedule};
@@ -14,7 +14,7 @@ pub const DIRECTORY: &str = "gauntlet-tests";
 /// The maximum length of a test's name, which becomes part of pod names.
 const LONGEST_NAME: usize = 40;
 
-/// The files in the [`DIRECTORY`] of each of these directories.
+/// Reads the tests in the [`DIRECTORY`] subdirectory of each of these directories.
 ///
 /// # Errors
 /// A file cannot be read, or is invalid regardless of the deployment.
@@ -31,7 +31,8 @@ pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     Ok(tests)
 }
 
-/// Reads the test in this file. A test with one experiment has its name; any other is named after the file.
+/// Reads the test in this file. If the file has one experiment, the test takes that experiment's name. Otherwise the
+/// test is named after the file.
 ///
 /// # Errors
 /// As [`find`].

@@ -1,6 +1,6 @@
-//! The tests of a user. Each is a scenario with a name of its own, and `experiment.custom` selects all of them.
+//! User-defined tests. Each test is a scenario with its own name, and `experiment.custom` selects all of them.
 //!
-//! - [`files`]: finds and reads them
+//! - [`files`]: finds and reads the test files
 
 pub mod files;
 
@@ -117,8 +117,8 @@ impl Scenario for Test {
     }
 }
 
-/// The plans for one experiment. A file may have experiments for kinds of stores that the deployment lacks, but an
-/// experiment that names its store must find that store.
+/// The plans for one experiment. If the deployment has no store of the kind that the experiment is for, the experiment
+/// is skipped. If the experiment names a specific store that is missing, it is reported as untestable.
 fn plans<'a>(deployment: OverlayContract<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
     let mut plans = file::plans(deployment, entry, &|_| true);
     if plans.is_empty() {
