@@ -1,4 +1,4 @@
-//! Settings that Kubernetes accepts and that embedded nodes do not carry out.
+//! Detects settings that the Kubernetes API accepts, but that have no effect on embedded nodes.
 
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images::containers;
@@ -15,7 +15,7 @@ findings! {
     };
 }
 
-/// A remark that names the ignored settings of these objects, if they have any.
+/// A remark for the report that lists the ignored settings of these objects. `None` if they use no such setting.
 pub fn remark(objects: &[Value]) -> Option<Finding> {
     let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for object in objects {

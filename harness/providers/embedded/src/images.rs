@@ -1,4 +1,5 @@
-//! Recipes for the stubs of a system, and for Gauntlet's own pods.
+//! Recipes for the stubs of the system under test, and for Gauntlet's own pods. A *recipe* tells an embedded node which
+//! local program to run in place of a container image.
 
 use super::nearest;
 use gauntlet_cluster::images::{AGENT_IMAGE, PROGRAM, listener};
@@ -7,7 +8,8 @@ use gauntlet_core::manifests::image::without_tag;
 use gauntlet_embedded::{ImageSpec, RecipeFile};
 use std::path::Path;
 
-/// Recipes for the system's images and for Gauntlet's own tool images. The first one that matches a name runs.
+/// Recipes for the system's images and for Gauntlet's own tool images. If several recipes match an image name, the
+/// first of them is used.
 pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     let recipe_with_arguments = |name: &str, arguments: Vec<String>| ImageSpec {
         images: vec![format!("{name}:*")],
@@ -18,15 +20,15 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     };
     let agent = |name: &str| recipe_with_arguments(name, vec!["agent".to_owned()]);
     let tool_recipes = [
-        // Matches in any registry, so that `--agent-image` can name this image when an embedded cluster is used through
-        // its kubeconfig.
+        // The patterns match the agent's image in any registry. So `--agent-image` can name this image when an embedded
+        // cluster is used through its kubeconfig.
         ImageSpec {
             images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
             is_on_nodes: true,
             ..agent(without_tag(AGENT_IMAGE))
         },
-        // nats-box scripts call `nats`, which is this program invoked under that name. It gets its own directory,
-        // because the host's directories are mounted read-only.
+        // Scripts in the nats-box image call `nats`. Here, `nats` is the Gauntlet binary under another name. The binary
+        // is placed in a new directory, because the host's directories are mounted read-only.
         ImageSpec {
             entrypoint: vec![],
             cmd: vec!["sh".to_owned()],
@@ -51,7 +53,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
                 recipes.push(recipe_with_arguments(&image.name.value, vec!["stub".to_owned(), service.clone()]));
             }
             ImageSource::Listener(ports) => recipes.push(recipe_with_arguments(&image.name.value, listener(ports))),
-            // The cluster has a recipe of its own.
+            // The embedded cluster has a built-in recipe for this image.
             ImageSource::Program => {}
             ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
             // Needs no recipe: the containers already name the replacement image.

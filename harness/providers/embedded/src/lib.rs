@@ -1,14 +1,15 @@
 //! The default provider, `embedded`: Kubernetes' own control plane with Gauntlet's nodes and network.
 //!
 //! - [`cluster`]: a running cluster and its node-level operations
-//! - [`control_plane`]: the programs of Kubernetes; [`extensions`]: webhooks that cannot be served here
+//! - [`control_plane`]: the Kubernetes binaries; [`extensions`]: webhooks that an embedded cluster cannot serve
 //! - [`ids`]: user and group ids that pods need
-//! - [`pulls`]: the real images of a deployment; [`images`]: recipes for its stubs
-//! - [`nearest`]: programs in place of others that speak the same protocol
-//! - [`silence`]: detects a hung cluster server; [`shortcomings`]: failures that come from what its nodes lack
-//! - [`room`]: the capacity that nodes advertise; [`ignored`]: settings that they do not carry out
+//! - [`pulls`]: pulls the real images of a deployment; [`images`]: the local programs that run as its stubs
+//! - [`nearest`]: local programs that replace a server with the same protocol, such as Redis for Dragonfly
+//! - [`silence`]: detects a hung cluster server; [`shortcomings`]: failures caused by limits of embedded nodes
+//! - [`room`]: the capacity that nodes advertise; [`ignored`]: settings that have no effect on embedded nodes
 //!
-//! Only the program and tests depend on this crate, so that a change of the embedded Kubernetes rebuilds nothing else.
+//! Only the `gauntlet` binary and tests depend on this crate. So a change to the embedded Kubernetes does not rebuild
+//! the other crates.
 
 mod cluster;
 mod control_plane;
@@ -47,7 +48,7 @@ use tokio::sync::Mutex;
 pub use control_plane::ControlPlane;
 pub use gauntlet_embedded::AllowedHost;
 pub use gauntlet_embedded::images::{Mirror, Policy, Settings};
-/// Programs that launch such clusters call `dispatch` first thing in `main`.
+/// A program that launches embedded clusters must call `dispatch` at the very start of `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
 pub use pulls::RequiredImages;
 
@@ -60,15 +61,15 @@ const ENDED_WITHIN: Duration = Duration::from_secs(60);
 /// Maximum number of concurrent clusters. More would only contend for the disk.
 const MAX_CLUSTERS: usize = 8;
 
-/// CPUs that one cluster uses while its stores are under load. More concurrent clusters would not finish sooner, and
-/// each would be slower than its promises allow.
+/// The number of CPUs that one cluster uses while its data stores, such as databases, are under load. With fewer CPUs
+/// per cluster, a run would not finish sooner, and the system under test would miss its time limits.
 const CPUS_PER_BUSY_CLUSTER: usize = 2;
 
-/// Clusters that one CPU serves while their scenarios mostly wait.
+/// The number of clusters that can share one CPU if their scenarios spend most of their time waiting.
 const WAITING_CLUSTERS_PER_CPU: usize = 4;
 
-/// How many clusters this machine can run concurrently. Without stores, clients only probe Services and scenarios
-/// mostly wait.
+/// How many clusters this machine can run concurrently. `with_stores` says whether the system has data stores to put
+/// under load. If it has none, the test clients only probe Services, which needs less CPU.
 pub fn clusters_at_once(with_stores: bool) -> usize {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     (processors / if with_stores { CPUS_PER_BUSY_CLUSTER } else { 1 }).clamp(1, MAX_CLUSTERS)
@@ -77,8 +78,8 @@ pub fn clusters_at_once(with_stores: bool) -> usize {
 /// Minimum interval between updates of Service rules: kube-proxy's default `minSyncPeriod`.
 const MIN_SYNC_PERIOD_SECONDS: u32 = 1;
 
-/// Maximum time from a change of a pod until the rules of an idle kube-proxy follow. On Kubernetes 1.34 with nftables,
-/// 30 changes took 36 to 131 ms, with a median of 66.
+/// Maximum delay between a pod change and the update of the Service rules by an idle kube-proxy. Measured on Kubernetes
+/// 1.34 with nftables: 30 changes took between 36 and 131 ms, with a median of 66 ms.
 const SYNC_LATENCY_MILLISECONDS: u32 = 130;
 
 /// Maximum delay until NetworkPolicies admit a newly started pod, as measured with kube-router.
@@ -92,27 +93,29 @@ const IMAGE_PULL_MILLISECONDS: u32 = 4000;
 /// a cached image wrote their first line after 0.5 s on an idle node, and after up to 1.1 s on a busy one.
 const POD_START_MILLISECONDS: u32 = 1000;
 
-/// How long DNS caches cluster names: from the default TTL of CoreDNS's `kubernetes` plugin to the one that kubeadm
-/// configures.
+/// The range of the DNS cache TTL for cluster names. The minimum is the default of CoreDNS's `kubernetes` plugin, and
+/// the maximum is the TTL that kubeadm configures.
 const DNS_CACHE_SECONDS: RangeInclusive<u32> = 5..=30;
 
 /// The name of the node that is reserved for Gauntlet's own pods, and is not among the workers.
 const RESERVED_NODE: &str = "control-plane";
 
-/// Clusters of the embedded Kubernetes.
+/// The provider that creates embedded Kubernetes clusters.
 #[derive(Clone)]
 pub struct Embedded {
     pub state_dir: PathBuf,
     pub control_plane: ControlPlane,
     /// Whether pods may access this machine's files and devices.
     pub host_access: bool,
-    /// Whether Services, NetworkPolicies and DNS follow the pods at once, and all images are on all nodes.
+    /// Turns off the simulated delays: Services, NetworkPolicies and DNS reflect pod changes immediately, and every
+    /// node already has every image.
     pub ideal: bool,
-    /// How many seconds DNS caches an answer, in place of the time that the seed decides.
+    /// How many seconds DNS caches an answer. If set, this overrides the TTL that is derived from the run's seed.
     pub dns_ttl: Option<u32>,
     /// Hosts outside of the cluster that pods may reach.
     pub allowed_hosts: Vec<AllowedHost>,
-    /// The pulled images. Until [`Embedded::pull`] sets this, clusters run only stubs and packaged programs.
+    /// The pulled images. Until [`Embedded::pull`] sets this, clusters run only stubs and programs that are installed
+    /// on this machine.
     pub pulled: Pulls,
 }
 
@@ -266,8 +269,8 @@ fn use_embedded_provisioner(class: &mut Value) {
     }
 }
 
-/// Moves pods that consist only of stubs from `hostNetwork` to the pod network. Embedded nodes share one network,
-/// on which a DaemonSet's host ports would conflict.
+/// Moves pods that consist only of stubs from `hostNetwork` to the pod network. All embedded nodes share one host
+/// network, so the pods of a DaemonSet would conflict over their host ports.
 fn on_pod_network(mut object: Value) -> Value {
     if !containers(&object).all(is_listener) {
         return object;
@@ -292,13 +295,13 @@ pub struct Listed {
     pub state: &'static str,
     /// Set while the cluster is running.
     pub kubeconfig: Option<PathBuf>,
-    /// Explains a state other than `running`, where that needs an explanation.
+    /// Further information for the user, if the state is `dead` or `unknown`.
     pub note: Option<String>,
 }
 
 impl Embedded {
-    /// Gets images into the cache, and lets all later clusters pull further ones with the same settings.
-    /// [`Provider::resolved_images`] has the result. Only the first call counts.
+    /// Pulls images into the cache. Clusters that are launched later pull any further images with the same settings.
+    /// [`Provider::resolved_images`] returns the result of the first call; later calls do not change that result.
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
@@ -308,7 +311,8 @@ impl Embedded {
         Ok(())
     }
 
-    /// Removes the cached images that are not in use. Returns the bytes that were removed and that remain.
+    /// Removes the cached images that are not in use. Returns the number of bytes freed, and the number of bytes still
+    /// cached.
     ///
     /// # Errors
     /// A layer cannot be removed.
@@ -337,7 +341,8 @@ impl Embedded {
         Ok(listed.collect())
     }
 
-    /// Removes what dead clusters left behind, continuing after errors. Returns their ids and the errors.
+    /// Removes what dead clusters left behind, continuing after errors. Returns the ids of the cleaned clusters, and
+    /// the errors.
     pub fn clean_dead(&self) -> (Vec<String>, Vec<Error>) {
         let (cleaned, errors) = gauntlet_embedded::clean_dead(&self.state_dir);
         (cleaned, errors.into_iter().map(convert_error).collect())
@@ -353,7 +358,8 @@ impl Embedded {
         config.kubernetes = self.control_plane.programs(spec.kubernetes).await?;
         let tools = gauntlet_programs::releases::tools().map(|release| release.programs).concat();
         config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
-        // Containers see the host's /usr anyway. `mc` is kept because its recipe needs it at a fixed path.
+        // Programs under /usr need not be listed, because containers already see the host's /usr. The exception is the
+        // MinIO client `mc`, which containers need at a fixed path.
         config.programs.retain(|name, path| !path.starts_with("/usr") || name == "mc");
         config.host_access = self.host_access;
         if !self.ideal {
@@ -403,8 +409,8 @@ impl Embedded {
     }
 }
 
-/// Converts an error of the embedded cluster. Its remedy becomes a hint; a machine that cannot run a cluster is invalid
-/// input.
+/// Converts an error of the embedded cluster to a Gauntlet error, with the suggested fix as a hint. Errors that the
+/// user must fix, such as a missing program, are classified as invalid input.
 fn convert_error(error: gauntlet_embedded::Error) -> Error {
     let remedy = match &error {
         gauntlet_embedded::Error::MissingProgram { package, .. } => Some(packages::install_command(&[package])),
@@ -424,7 +430,8 @@ fn convert_error(error: gauntlet_embedded::Error) -> Error {
     remedy.into_iter().fold(converted, Error::hint)
 }
 
-/// The path of this program, which clusters start again as their server and in their pods.
+/// The path of the running Gauntlet binary, if the file still exists. A cluster runs this binary as its server process
+/// and in its pods.
 fn startable(program: std::io::Result<PathBuf>) -> Result<PathBuf, Error> {
     let program = program.map_err(|error| Error::harness(format!("cannot find this program: {error}")))?;
     if program.exists() {

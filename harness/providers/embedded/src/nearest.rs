@@ -1,5 +1,5 @@
-//! Local programs that replace others with the same protocol. Each accepts the options, variables and directories of
-//! the program that it replaces, so manifests need no change.
+//! Local programs that replace a server with the same protocol, such as Redis in place of Dragonfly. A wrapper script
+//! accepts the options, environment variables and directories of the original server, so manifests need no change.
 
 use gauntlet_core::contract::workload::NearestProgram;
 use gauntlet_embedded::ImageSpec;
@@ -7,7 +7,7 @@ use gauntlet_embedded::ImageSpec;
 /// The containers' `PATH`, which finds this machine's programs.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/// The recipe for all tags of `image`.
+/// Describes how a node runs `program` in place of `image`, whatever the image's tag.
 pub fn recipe(program: NearestProgram, image: &str) -> ImageSpec {
     let (script, working_dir, requires) = match program {
         NearestProgram::RedisForDragonfly => (include_str!("nearest/dragonfly.sh"), "/data", "redis-server"),

@@ -1,4 +1,5 @@
-//! Gets the images of a deployment before its first cluster starts.
+//! Pulls the images of a deployment before its first cluster starts. If an image is unavailable, a *packaged program*
+//! may run instead: the same software, installed on this machine.
 
 use super::convert_error;
 use futures::future::join_all;
@@ -24,15 +25,15 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(3);
 /// The images that a run needs.
 #[derive(Default)]
 pub struct RequiredImages {
-    /// By name, each with the contents of the pull secrets of its pods.
+    /// Maps each image name to the contents of the pull secrets of the pods that use the image.
     wanted: BTreeMap<String, Vec<String>>,
     /// The images that Gauntlet may replace with a command of its own.
     replaceable: Vec<String>,
 }
 
 impl RequiredImages {
-    /// Lets Gauntlet replace the image of a CronJob with its own command, if it has one for that image. A stub that
-    /// only listens on ports would take no backup.
+    /// Allows Gauntlet to replace the image of a CronJob with a built-in command, if there is a command for that image.
+    /// A stub that only listens on ports would not do the CronJob's work, such as taking a backup.
     pub fn allow_own_commands(&mut self, objects: &[Value]) {
         let names = objects.iter().filter(|object| object["kind"] == "CronJob").flat_map(images::names);
         self.replaceable.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
@@ -41,8 +42,8 @@ impl RequiredImages {
     /// Adds the images of `objects`, which must already be adapted to embedded clusters. Skips the images that always
     /// run as a stub according to `entries`.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
-        // An image whose entry has a `program` is still pulled: whether its stub runs depends on what is installed
-        // later.
+        // If the image's entry names a `program`, the image is still pulled. Whether such an image runs as a stub is
+        // decided later, and depends on the installed programs.
         let has_fixed_stub = |name: &&str| {
             images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none())
         };
@@ -54,8 +55,8 @@ impl RequiredImages {
     }
 }
 
-/// The contents of the pull secrets of an object's pods, or else of their service account. Secrets that are not in the
-/// manifests are left out.
+/// The contents of the pull secrets in an object's pod spec. If the spec names none, the pull secrets of its
+/// ServiceAccount are used. Secrets that are not in the manifests are left out.
 fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
@@ -77,7 +78,7 @@ fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
         .collect()
 }
 
-/// The result for each wanted image. The layers stay in the cache as long as this exists.
+/// The result of pulling each required image. The images' layers stay in the cache until this value is dropped.
 pub(crate) struct Pulled {
     /// `None` if there is no source of images.
     pub settings: Option<Settings>,
@@ -133,7 +134,7 @@ impl Pulled {
         Ok(Self { settings: Some(settings), images, replaceable, _puller: Some(puller) })
     }
 
-    /// The names of the real images: those for which no stub or packaged program runs.
+    /// The names of the images that were pulled successfully, and so need no stub or packaged program.
     pub fn real(&self) -> Vec<String> {
         self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
     }
@@ -148,8 +149,8 @@ impl Pulled {
         self.images.iter().filter(|(name, _)| !images::has_stub(name, entries)).filter_map(runs).collect()
     }
 
-    /// Whether a packaged program runs in place of an unavailable image. Unless the contract asks for packaged
-    /// programs, this applies only to images that consist of nothing but that program.
+    /// Whether a packaged program runs in place of an unavailable image. By default, this happens only if the image
+    /// contains nothing but that program. The system's contract can allow it for other images with `packagedPrograms`.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
         let is_asked_for = is_asked_for || self.replaceable.iter().any(|replaceable| replaceable == name);

@@ -15,13 +15,15 @@ const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 /// Half of the default node capacity, in cores and bytes. A larger request leaves too little for other pods.
 const HALF_DEFAULT_CAPACITY: Amounts = Amounts { cpu: 4.0, memory: 8.0 * GIB };
 
-/// Requests above the size of large machines are mistakes and stay unschedulable.
+/// The largest capacity that a node advertises. A larger request is assumed to be a mistake, and its pod stays
+/// unschedulable.
 const MAX_CAPACITY: Amounts = Amounts { cpu: 512.0, memory: 4096.0 * GIB };
 
-/// How many of the largest pods fit on one node: autoscalers add pods, and drains leave few nodes.
+/// When the capacity is raised, this many of the largest pods fit on one node. The headroom is needed because
+/// autoscalers add pods, and a drain moves pods onto fewer nodes.
 const PODS_PER_NODE: f64 = 16.0;
 
-/// Cores and bytes.
+/// An amount of CPU, in cores, and of memory, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Amounts {
     cpu: f64,

@@ -1,4 +1,5 @@
-//! Decides whether a container fails to start because embedded nodes lack something that real nodes have. Pure.
+//! Decides whether a container fails to start because embedded nodes lack something that real nodes have. This module
+//! does no I/O.
 
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Error, Finding, findings};
@@ -10,13 +11,14 @@ findings! {
         => format!("pods may open only {limit} files, which is the hard limit that Gauntlet was started with");
 }
 
-/// systemd's default hard limit of open files, which containers of real nodes have at least.
+/// systemd's default hard limit on open files. Containers on real nodes have at least this limit.
 const USUAL_OPEN_FILES: u64 = 524_288;
 
-/// Below this limit of open files, ordinary servers change their behaviour: Redis wants 10,032.
+/// If the limit on open files is lower than this, common servers change their behaviour. For example, Redis needs
+/// 10,032 open files for its default settings.
 const FEW_OPEN_FILES: u64 = 16_384;
 
-/// Where real nodes have files of their kernel and their programs.
+/// The directories in which a real node keeps the files of its kernel and its system programs.
 const SYSTEM_PATHS: [&str; 13] = [
     "/boot",
     "/dev",
@@ -41,7 +43,7 @@ const MISSING_FILE_PHRASES: [&str; 10] =
 
 const REAL_NODES_HINT: &str = "use real nodes: --cluster kind, or an existing cluster with --cluster kubeconfig";
 
-/// What the nodes of a cluster give to containers.
+/// The limits and the access that containers have on the nodes of a cluster.
 #[derive(Clone, Copy)]
 pub struct Nodes {
     pub open_files: u64,
@@ -61,7 +63,8 @@ impl Nodes {
         })
     }
 
-    /// The limit of this machine that a lower-case log line reports, if any.
+    /// Returns an error if the log line shows that the container hit a limit of this machine, such as a full disk.
+    /// `line` must be in lower case.
     fn machine_limit_error(self, spec: &Value, line: &str) -> Option<Error> {
         let names_limit = contains_any(line, &["open files", "file descriptors", "nofile", "ulimit"]);
         let is_limit_too_low = contains_any(line, &["too many", "too low", "at least", "not permitted"]);
@@ -69,7 +72,7 @@ impl Nodes {
             let error = Error::harness(format!("this machine lets it open only {} files", self.open_files));
             return Some(error.hint("raise the hard limit: `ulimit -Hn`, LimitNOFILE of systemd, --ulimit of Docker"));
         }
-        // Only volumes in memory have a size of their own.
+        // A memory-backed `emptyDir` has its own size limit, so it can fill up while this machine's disk has space.
         let has_memory_volume = list(spec, "volumes").any(|volume| volume["emptyDir"]["medium"] == "Memory");
         if line.contains("no space left on device")
             && !has_memory_volume
@@ -88,7 +91,8 @@ impl Nodes {
         })
     }
 
-    /// The file or privilege of the node that a lower-case log line reports as missing, if any.
+    /// Returns an error if the log line shows that the container needs a file or a privilege that embedded nodes do not
+    /// provide. `line` must be in lower case.
     fn isolation_error(self, spec: &Value, container: &Value, line: &str) -> Option<Error> {
         let is_refused = contains_any(line, &DENIAL_PHRASES);
         if self.has_host_access || !(is_refused || contains_any(line, &MISSING_FILE_PHRASES)) {
@@ -109,7 +113,8 @@ fn contains_any(line: &str, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| line.contains(phrase))
 }
 
-/// The paths of the node's system that a container mounts, each with its path in the container.
+/// The container's `hostPath` mounts of system directories, as pairs of the path on the node and the path in the
+/// container.
 fn system_mounts<'a>(spec: &'a Value, container: &'a Value) -> impl Iterator<Item = (&'a str, &'a str)> {
     list(container, "volumeMounts").filter_map(|mount| {
         let volume = list(spec, "volumes").find(|volume| volume["name"] == mount["name"])?;
