@@ -1,5 +1,5 @@
 //! Stops and starts the API servers and schedulers of a kind cluster, by moving the manifests of their static pods. The
-//! kubelets keep running, and so do the clients on the control plane nodes.
+//! kubelets keep running, and so do Gauntlet's test clients on the control plane nodes.
 
 use crate::outage::run_script;
 use async_trait::async_trait;
@@ -15,8 +15,9 @@ stopped=/etc/kubernetes/gauntlet-stopped
 running() { crictl ps --quiet --label io.kubernetes.pod.namespace=kube-system --name "^$1\$"; }
 "#;
 
-/// Stops the static pod `$1`. The kubelet sends SIGTERM, after which an API server serves open connections for up to a
-/// minute. So the container is killed, and again if the kubelet had not noticed the move and restarted it.
+/// Stops the static pod `$1` by moving its manifest away and killing its container. The kubelet alone would only send
+/// SIGTERM, after which an API server serves open connections for up to a minute. The script repeats the kill, because
+/// the kubelet may restart the container before it notices that the manifest is gone.
 const STOP: &str = r#"mkdir -p $stopped
 [ ! -f $manifests/$1.yaml ] || mv $manifests/$1.yaml $stopped/
 for attempt in 1 2 3 4 5 6 7 8 9 10; do

@@ -1,7 +1,8 @@
 //! Runs external programs with a deadline, and reports the tail of their output when they fail.
 //!
-//! Each program has its own process group. So Ctrl-C in the terminal kills none of them, which matters most during
-//! cleanup; and cancelling one, on a timeout or an interrupt, also kills its children.
+//! Each program runs in its own process group, for two reasons. Ctrl-C in the terminal does not reach the program, so
+//! it cannot abort a cleanup. And when Gauntlet cancels the program after a timeout or an interrupt, it can kill the
+//! program's children too.
 
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -16,10 +17,11 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 use tokio::process::Command;
 
-/// Lines of a failed program's standard error that are repeated.
+/// How many lines of a failed program's output are included in the error message.
 const TAIL_LINES: usize = 8;
 
-/// Starts a program with the shell's standard input moved to descriptor 9, which the program and its children inherit.
+/// A shell script that moves its standard input to file descriptor 9 and then starts a program. The program and its
+/// children inherit that descriptor, and so keep the file open.
 const HOLD_FILE_SCRIPT: &str = r#"exec "$0" "$@" 9<&0 < /dev/null"#;
 
 /// One call of a program.
@@ -40,8 +42,8 @@ impl Call {
         self
     }
 
-    /// The program and all its descendants hold the file open while they live. Cleanup finds and kills them through the
-    /// file, so dropping this call does not kill them.
+    /// Makes the program and all its descendants keep `file` open until they exit. Dropping this call then does not
+    /// kill them. Instead, the cleanup code kills the processes that have the file open.
     pub fn holding(mut self, file: File) -> Self {
         self.held_file = Some(file);
         self
@@ -78,12 +80,14 @@ impl Call {
         let command_line = self.command_line();
         let within = self.within;
         let holds_file = self.held_file.is_some();
-        // Drop the command at once: it would keep open the file that only the program should hold.
+        // The `Command` is a temporary, so it is dropped right after the spawn. Otherwise this process would keep
+        // `held_file` open too.
         let child = self.command().spawn();
         let child = child.map_err(|error| Error::harness(format!("cannot run {command_line}: {error}")))?;
         let leader = child.id().filter(|_| !holds_file);
         let mut ended = pin!(child.wait_with_output());
-        // Dropped before the child, so that the id still refers to this group.
+        // `group` is declared after `ended`, so it is dropped first. The child has then not been reaped yet, so its PID
+        // cannot have been reused.
         let mut group = Group::from_leader(leader);
         let output = match tokio::time::timeout(within, ended.as_mut()).await {
             Err(_) => {

@@ -8,10 +8,10 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long the engine may take to list or remove containers.
+/// How long the Docker engine may take to list or remove containers.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
 
-/// How long containers may remain listed, or newly appear, during removal.
+/// How long `remove` keeps trying while containers are still listed, or new containers appear.
 const GONE_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long the list of containers must stay empty if the Docker engine may still be creating one. The client that

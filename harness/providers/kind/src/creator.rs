@@ -1,8 +1,9 @@
-//! The processes that create a cluster: kind and the Docker clients that it starts. All hold one lock, which shows
-//! whether creation is still in progress even if some of them, or the run, have died.
+//! Stops the processes that create a cluster: kind, and the Docker clients that kind starts. All of them hold the same
+//! file lock. So the lock shows whether creation is still in progress, even if Gauntlet or some of these processes have
+//! died.
 //!
-//! The engine completes a request even if its client is killed, so a container could appear after cleanup. Therefore
-//! only kind is killed, which stops new requests, and its clients are allowed to finish.
+//! The Docker engine completes a request even if its client is killed, so a container could appear after cleanup.
+//! Therefore only kind is killed at first, which stops new requests, and the Docker clients get time to finish.
 
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -15,8 +16,8 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long clients may take to finish. Creating a node takes seconds; an image pull may take minutes, but leaves
-/// nothing to clean up.
+/// How long the Docker clients may take to finish. Creating a node takes seconds. An image pull may take minutes, but
+/// can be killed safely because it leaves nothing to clean up.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
 
 /// How long killed processes may take to exit.
@@ -46,8 +47,8 @@ async fn end_within(lock: &Path, time_limit: Duration) -> Result<Ending, Error> 
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Ending::Done),
         file => file.with_context(|| format!("cannot open {}", lock.display()))?,
     };
-    // Kill only kind for now. It is the one holder that leads a process group; its Docker clients are members of that
-    // group.
+    // Kill only kind for now. Among the processes that hold the lock, only kind is a process group leader; the Docker
+    // clients are members of its group.
     holders(lock)?.into_iter().filter(|holder| getpgid(Some(*holder)) == Ok(*holder)).for_each(kill_holder);
     if is_free_within(&file, lock, time_limit).await? {
         return Ok(Ending::Done);

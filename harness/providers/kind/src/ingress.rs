@@ -1,4 +1,5 @@
-//! The host address of an ingress controller: its node publishes ports that the engine chose.
+//! Finds the address at which this machine reaches the cluster's ingress controller. The controller's node publishes
+//! ports 80 and 443 on host ports that Docker chooses.
 
 use crate::containers;
 use gauntlet_core::Error;

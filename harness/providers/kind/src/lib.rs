@@ -1,13 +1,13 @@
-//! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of the harness treats
-//! one like a kubeconfig cluster, but it is dedicated: created for a run and deleted with it.
+//! The kind provider: real clusters whose nodes are Docker containers on this machine. The rest of Gauntlet uses a kind
+//! cluster like any existing cluster, except that it is created for one run and deleted afterwards.
 //!
 //! - [`topology`]: the nodes and their images; [`load`]: loading images; [`volumes`]: serving PVCs
 //! - [`ingress`]: how an ingress controller is reached from this machine
 //! - [`programs`]: the required programs; [`command`]: running them
 //! - [`backend`]: capabilities of a running cluster; [`outage`]: stopping, freezing, disconnecting and restoring nodes;
 //!   [`api_servers`]: stopping the API
-//! - [`pod_metrics`]: the usage of pods for autoscalers, measured or simulated
-//! - [`record`]: the state on disk that ensures a cluster's deletion; [`containers`]: its Docker containers;
+//! - [`pod_metrics`]: the CPU and memory usage of pods, measured or simulated, for autoscalers
+//! - [`record`]: a cluster's state on disk, which cleanup uses to find it; [`containers`]: its Docker containers;
 //!   [`creator`]: the processes that create it
 //! - [`orphans`]: clusters that exist in Docker but have no record
 
@@ -77,11 +77,12 @@ pub struct Kind {
     pub agent: Agent,
     /// Archives of images that are loaded to every node.
     pub archives: Vec<PathBuf>,
-    /// How long the nodes may take to be ready, and then the agents on them.
+    /// How long to wait for the nodes to become ready. The same timeout then applies to Gauntlet's node agents.
     pub ready_within: Duration,
     /// The search path for programs.
     pub path: OsString,
-    /// Guards records and built images: deleting one cluster must not remove an image that another needs to start.
+    /// Guards the cluster records on disk and the built agent images. Without this lock, deleting one cluster could
+    /// remove an image that another cluster needs in order to start.
     records_lock: Arc<Mutex<()>>,
     /// The images that nodes must pull, because Gauntlet does not load them. Their containers keep their pull policy.
     pulled: OnceLock<Vec<String>>,
@@ -106,8 +107,9 @@ impl Kind {
         programs::find(&self.path, oldest_kind).await
     }
 
-    /// The images of the objects that neither are built here nor are in the local engine: nodes will pull them, unless
-    /// an archive has them. [`Provider::adapt`] remembers the answer.
+    /// The images that the nodes will have to pull, unless an archive contains them. These are the required images that
+    /// Gauntlet does not build and that the local Docker engine lacks. If there are no archives, the list is saved for
+    /// [`Provider::adapt`].
     ///
     /// # Errors
     /// The engine cannot be queried.
@@ -146,7 +148,8 @@ impl Kind {
         record.create(&config)?;
         create(programs, &record, &name).await?;
         let access = Access::from_kubeconfig(&record.kubeconfig()).await?;
-        // kind's own wait succeeds even on timeout, and checks only the control plane.
+        // Wait for the nodes here, because `kind create cluster --wait` checks only the control plane and succeeds even
+        // if it times out.
         let what = format!("the nodes of {name}");
         let ready = |snapshot: &gauntlet_cluster::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
         View::watch(&access).until(&what, self.ready_within, &Logged, ready).await?;
@@ -175,8 +178,8 @@ impl Kind {
         load::build(&programs.docker, &record.build_context(), &program, name, run).await
     }
 
-    /// A recorded cluster's containers, and the access to its API, which is not contacted. `None` if there is no such
-    /// cluster.
+    /// Looks up a recorded cluster. Returns the programs that manage it, its containers and a client for its API,
+    /// without contacting the API. `None` if there is no such cluster.
     async fn existing(&self, id: &str) -> Result<Option<(Programs, Vec<Container>, Access)>, Error> {
         let record = Record::new(&self.state_dir, id);
         if !record.exists() {
@@ -244,7 +247,7 @@ impl Kind {
         let arguments = ["delete", "cluster", "--name", &name, "--kubeconfig"];
         let deleted = Call::new(&programs.kind, arguments, DELETED_WITHIN).with([&kubeconfig]);
         let deleted = deleted.run().await;
-        // Containers that kind did not delete are removed by label; only those that remain are an error.
+        // Remove any containers that kind did not delete. A failure of kind is reported only if this fails too.
         if let Err(error) = containers::remove(&programs.docker, &name, still_for).await {
             errors.extend(deleted.err());
             errors.push(error);

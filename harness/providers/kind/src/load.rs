@@ -1,4 +1,5 @@
-//! Loads images onto the nodes: the agent's, built locally; the system's, if the local engine has them; and archives.
+//! Loads images onto the nodes: the locally built image of Gauntlet's agent, any images of the system under test that
+//! the local Docker engine has, and image archives.
 
 use crate::command::Call;
 use crate::programs::{Programs, Version};
@@ -44,7 +45,7 @@ impl Agent {
     }
 }
 
-/// Builds the image of a program in a `directory`, which is removed afterwards.
+/// Builds the agent's image around `program`. `directory` holds the build context, and is removed afterwards.
 ///
 /// # Errors
 /// This machine lacks `nft`, or the Docker command failed.
@@ -67,18 +68,18 @@ pub async fn build(docker: &Path, directory: &Path, program: &Path, tag: &str, r
     removed
 }
 
-/// Where images are loaded to.
+/// The nodes of one cluster, onto which images are loaded.
 pub struct Nodes<'a> {
     pub programs: &'a Programs,
     pub cluster: &'a str,
-    /// A file for temporary archives, in the cluster's record.
+    /// The path for temporary image archives, in the cluster's state directory.
     pub scratch: &'a Path,
 }
 
 impl Nodes<'_> {
-    /// Loads an image from the local engine through a temporary archive. `kind load docker-image` does not work:
-    /// engines with the containerd image store save the index of all platforms with the content of only one, and kind
-    /// has the nodes import everything in the index.
+    /// Loads an image from the local Docker engine through a temporary archive. `kind load docker-image` fails if the
+    /// engine uses the containerd image store. Such an engine saves an index that lists all platforms, but the layers
+    /// of only one platform, and kind then tries to import every listed platform.
     ///
     /// # Errors
     /// The Docker or kind command failed.
@@ -131,7 +132,8 @@ fn decompress(archive: &Path, to: &Path) -> std::io::Result<bool> {
 /// The first engine version that can save a single platform of an image.
 const SAVES_PLATFORMS: Version = (28, 0, 0);
 
-/// The arguments that save an image without listing platforms whose content is missing.
+/// The arguments for `docker image save`. If the engine supports it, only the local platform is saved, so that the
+/// archive does not list platforms whose layers are missing.
 fn save_arguments(local: &Local, engine: Version) -> Vec<&str> {
     let mut arguments = vec!["image", "save"];
     if engine >= SAVES_PLATFORMS && !local.platform.is_empty() {
@@ -176,8 +178,9 @@ pub fn named(objects: &[Value]) -> BTreeSet<String> {
     containers.filter_map(|container| container["image"].as_str()).map(str::to_owned).collect()
 }
 
-/// Lets an object's containers use the image that their node has, unless it is one of the `pulled`. With the policy
-/// `Always`, which is also the default of `:latest`, a node would ask the registry instead.
+/// Sets `imagePullPolicy: IfNotPresent` on an object's containers, so that they use the images that were loaded onto
+/// the nodes. With `Always`, which is the default for `:latest`, a node would ask the registry instead. Containers with
+/// the policy `Never`, or with an image in `pulled`, are left unchanged.
 pub fn prefer_loaded(object: &mut Value, pulled: &[String]) {
     let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { return };
     for list in ["initContainers", "containers"] {

@@ -1,5 +1,6 @@
-//! Orphans: clusters that exist in Docker but have no record here, because the state directory was deleted or another
-//! one is in use. The engine may have other users, so only a person can decide that their runs are dead.
+//! Orphans: clusters that exist in Docker but have no record in the state directory, because that directory was deleted
+//! or a different one was used. An orphan may belong to another user of the same Docker engine, so a missing record
+//! does not prove that its run has ended.
 
 use crate::command::Call;
 use crate::programs::Programs;
@@ -20,7 +21,8 @@ impl Kind {
     pub async fn lost(&self) -> Result<Vec<String>, Error> {
         let Some(docker) = programs::on_path(&self.path, "docker") else { return Ok(vec![]) };
         let in_docker = containers::clusters(&docker).await?;
-        // Read the records second: a cluster is recorded before it is created.
+        // Read the records after listing the containers. A cluster is recorded before it is created, so in this order a
+        // new cluster is never mistaken for an orphan.
         let recorded_ids = Record::ids(&self.state_dir)?;
         let ids =
             in_docker.iter().filter_map(|name| id_of(name)).filter(|id| !recorded_ids.iter().any(|known| known == id));
@@ -43,7 +45,7 @@ fn id_of(name: &str) -> Option<&str> {
     (numbers.split('-').skip(1).all(|number| number.parse::<u32>().is_ok()) && !numbers.is_empty()).then_some(id)
 }
 
-/// Has kind export a cluster's kubeconfig, for a record that lacks it.
+/// Runs `kind export kubeconfig` for a cluster whose record has no kubeconfig.
 pub(crate) async fn export_kubeconfig(programs: &Programs, record: &Record, name: &str) -> Result<(), Error> {
     let arguments = ["export", "kubeconfig", "--name", name, "--kubeconfig"];
     let exported = Call::new(&programs.kind, arguments, ANSWERS_WITHIN).with([record.kubeconfig()]).run().await;

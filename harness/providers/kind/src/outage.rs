@@ -18,8 +18,8 @@ const NETWORK_VARIABLE: &str = "KIND_EXPERIMENTAL_DOCKER_NETWORK";
 /// The file in which a node stores the address that it was configured for.
 const CONFIGURED_ADDRESS_FILE: &str = "/kind/old-ipv4";
 
-/// An iptables rule that drops whatever reaches a node or its pods. A paused container shares this machine's kernel,
-/// which would go on accepting connections for it.
+/// An iptables rule that drops all incoming packets of a node and its pods. Pausing the container is not enough: it
+/// shares this machine's kernel, which would go on accepting TCP connections for it.
 const DROP_RULE: &str = "PREROUTING -t mangle ! -i lo -m comment --comment gauntlet-freeze -j DROP";
 
 /// Powers a node off, without a graceful shutdown.
@@ -50,8 +50,9 @@ pub async fn restore(docker: &Path, node: &str) -> Result<(), Error> {
     restart_if_address_changed(docker, node, &network()).await
 }
 
-/// Restarts a node whose address has changed. A reconnected node gets any free address, and a kind node reconfigures
-/// itself only at startup. Also covers a node reconnected by a process that has since died.
+/// Restarts a node whose IP address has changed. Docker gives a reconnected node any free address, and a kind node
+/// adapts to a new address only at startup. Comparing the addresses also works if an earlier Gauntlet process
+/// reconnected the node and then died.
 async fn restart_if_address_changed(docker: &Path, node: &str, network: &str) -> Result<(), Error> {
     let format = format!("{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}");
     let address = run_docker(docker, &["inspect", "--format", &format, node]).await?;
@@ -119,7 +120,7 @@ impl State {
     fn steps(&self, goal: Goal) -> Vec<Step> {
         let wanted = match (goal, self.power) {
             (Goal::Stopped, Power::Running | Power::Paused) => vec![Step::Kill],
-            // Docker refuses to pause a node that is off, and its error says so.
+            // For a node that is off, these steps fail with an error from Docker that explains the problem.
             (Goal::Frozen, Power::Running | Power::Off) => vec![Step::DropTraffic, Step::Pause],
             (Goal::Disconnected, _) if self.is_connected => vec![Step::Disconnect],
             (Goal::Healthy, Power::Paused) => vec![Step::Unpause],
@@ -149,7 +150,8 @@ async fn bring_to(docker: &Path, node: &str, goal: Goal) -> Result<Vec<Step>, Er
     let result = run_steps(docker, node, &network, &steps).await;
     let final_state = state(docker, node, &network).await?;
     match (final_state.steps(goal).is_empty(), result) {
-        // Docker also fails if another process made the change first.
+        // The goal is reached, so ignore any error: a Docker command also fails if another process made the same change
+        // first.
         (true, _) => Ok(steps),
         (false, Err(error)) => Err(error),
         (false, Ok(())) => Err(Error::harness(format!("{node} is {final_state}, though Docker did all of {steps:?}"))),
@@ -183,7 +185,8 @@ pub(crate) async fn run_docker(docker: &Path, arguments: &[&str]) -> Result<Stri
     Call::new(docker, arguments, DONE_WITHIN).run().await
 }
 
-/// Runs a shell script on a node and returns its output. `doing` names it in errors, in place of its text.
+/// Runs a shell script on a node and returns its output. An error message describes the script with `doing`, such as
+/// "stop the scheduler", instead of quoting the script.
 pub(crate) async fn run_script(
     docker: &Path,
     node: &str,

@@ -30,7 +30,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// The default `--metric-resolution` in the manifests of the metrics server.
 const RESOLUTION: Duration = Duration::from_secs(15);
 
-/// The kubelet of a frozen or disconnected node does not answer.
+/// How long to wait for a kubelet's statistics. The kubelet of a frozen or disconnected node never answers.
 const MEASURED_WITHIN: Duration = Duration::from_secs(5);
 
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(30);
@@ -86,7 +86,7 @@ async fn keep_publishing(publisher: Arc<Publisher>) {
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        // Expected while a fault keeps the API down.
+        // Errors are expected while an injected fault keeps the API server down, so they are only logged.
         if let Err(error) = publisher.publish().await {
             tracing::debug!(error = error.message, "no pod metrics were published");
         }
@@ -129,8 +129,8 @@ impl Publisher {
         join_all(writes.collect::<Vec<_>>()).await.into_iter().collect()
     }
 
-    /// The namespaces that have an autoscaler. An autoscaler counts only once its controller has set its conditions: by
-    /// then, a metrics server that was applied together with it exists.
+    /// The namespaces that have an autoscaler whose controller has already set its conditions. Waiting for the
+    /// conditions avoids a race: if the manifests also contain a metrics server, it has been applied by then.
     async fn autoscaled_namespaces(&self) -> Result<BTreeSet<String>, Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::all(self.access.client.clone());
         let autoscalers = api.list(&ListParams::default()).await.with_context(|| "cannot list autoscalers")?.items;
@@ -140,7 +140,8 @@ impl Publisher {
         Ok(autoscalers.iter().filter(has_conditions).filter_map(ResourceExt::namespace).collect())
     }
 
-    /// Defines the custom resource. Returns false if a metrics server serves its group.
+    /// Installs the `PodMetrics` CRD if necessary. Returns false if a real metrics server already serves
+    /// `metrics.k8s.io`.
     async fn define(&self) -> Result<bool, Error> {
         let api: Api<APIService> = Api::all(self.access.client.clone());
         match api.get_opt(&format!("{VERSION}.{GROUP}")).await.with_context(|| "cannot look for a metrics server")? {
@@ -175,8 +176,8 @@ impl Load {
     }
 }
 
-/// The `PodMetrics` of a pod, from the kubelet's statistics; `None` until they cover each of its containers.
-/// The pod owns them, so that they are deleted with it.
+/// Builds the `PodMetrics` object of a pod from the kubelet's statistics. `None` if a container has no statistics yet.
+/// The pod is the object's owner, so the object is deleted with the pod.
 fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
     let spec = pod.spec.as_ref()?;
     let is_sidecar = |container: &&Container| container.restart_policy.as_deref() == Some("Always");
@@ -198,7 +199,8 @@ fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
     }))
 }
 
-/// A share of the container's request, in cores or bytes; `None` if it requests nothing.
+/// `percent` percent of the container's request for `resource`, in cores or bytes. `None` if there is no such request
+/// or no percentage.
 fn simulated(container: &Container, resource: &str, percent: Option<u32>) -> Option<f64> {
     let request = container.resources.as_ref()?.requests.as_ref()?.get(resource)?;
     Some(quantity::parse(&request.0)? * f64::from(percent?) / 100.0)

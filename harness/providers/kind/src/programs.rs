@@ -9,10 +9,10 @@ use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How long a program may take to print its version. A hanging engine also counts as a problem.
+/// How long a program may take to print its version. This timeout also detects a hung Docker engine.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// The oldest engine whose cgroup namespaces today's node images can use.
+/// The oldest Docker engine that supports cgroup namespaces, which current node images need.
 const OLDEST_DOCKER: Version = (20, 10, 0);
 
 pub type Version = (u32, u32, u32);

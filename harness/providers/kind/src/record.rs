@@ -52,7 +52,7 @@ impl Record {
     pub fn create(&self, config: &Value) -> Result<(), Error> {
         self.adopt()?;
         let doing = || format!("cannot write the record of the cluster {}", self.directory.display());
-        // JSON is YAML.
+        // kind expects YAML, and JSON is valid YAML.
         std::fs::write(self.config(), config.to_string()).with_context(doing)
     }
 
@@ -74,7 +74,8 @@ impl Record {
         self.directory.join("image.tar")
     }
 
-    /// The lock that the creating processes hold; it shows whether any of them is still alive.
+    /// Takes the lock that kind and its Docker clients hold while they create the cluster. The lock shows whether any
+    /// of these processes is still alive.
     ///
     /// # Errors
     /// The lock is already held, or cannot be created.

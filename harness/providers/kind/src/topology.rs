@@ -34,11 +34,13 @@ struct Pinned {
 /// The choice of node image.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeImage<'a> {
-    /// The image pinned for the default version, unless the file names one.
+    /// The image that is pinned for the default Kubernetes version, unless the user's kind configuration names an
+    /// image.
     Default,
-    /// The image pinned for a minor version such as `1.35`; overrides the file.
+    /// The image that is pinned for a Kubernetes version such as `1.35`. Overrides the kind configuration.
     Of(&'a str),
-    /// The user's own image; overrides the file. Its compatibility with the installed kind is not checked.
+    /// The user's own image. Overrides the kind configuration. Gauntlet does not check that the installed kind supports
+    /// this image.
     Own(&'a str),
 }
 
@@ -54,7 +56,7 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// Without a `file`, the configuration is the bundled one.
+    /// Reads the kind configuration from `file`, or else uses the bundled configuration, and sets the nodes' images.
     ///
     /// # Errors
     /// There is no such file or version, or the file is not a kind configuration.
@@ -100,7 +102,7 @@ fn parse(name: &str, text: &str) -> Result<Value, Error> {
 }
 
 fn nodes(config: &mut Value) -> &mut Vec<Value> {
-    // Parsed configurations have nodes.
+    // `parse` rejects a configuration without nodes.
     config["nodes"].as_array_mut().expect("a configuration has nodes")
 }
 
@@ -120,7 +122,8 @@ fn scale(nodes: &mut Vec<Value>, wanted: usize) {
     }
 }
 
-/// Sets the nodes' images. Returns the oldest kind that supports the pinned image, or any version if no node uses it.
+/// Sets the nodes' images. Returns the oldest version of kind that supports the pinned image, or `ANY_KIND` if no node
+/// uses that image.
 fn set_images(nodes: &mut [Value], image: NodeImage<'_>) -> Result<Version, Error> {
     let (version, keeps_configured_images) = match image {
         NodeImage::Own(own) => {

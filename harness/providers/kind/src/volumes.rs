@@ -1,6 +1,6 @@
 //! Provides the volumes that kind lacks: volumes that several nodes share, and volumes of a cloud's storage classes.
-//! Each is a directory in one Docker volume that every node mounts. The embedded cluster's provisioner runs in a pod
-//! and creates these directories.
+//! Each such volume is a directory in one Docker volume that every node mounts. A provisioner pod creates these
+//! directories; it runs the same code as the provisioner of embedded clusters.
 
 use crate::outage::run_docker;
 use gauntlet_cluster::access::Access;
@@ -29,11 +29,11 @@ const NAMESPACE: &str = "kube-system";
 /// Where the node images of the kind project run their provisioner.
 const LOCAL_PROVISIONER_NAMESPACE: &str = "local-path-storage";
 
-/// Creates the cluster's Docker volume, and mounts it in the nodes of its configuration. A host directory would not do:
-/// an ordinary user could not remove the files that pods create in it.
+/// Creates the cluster's Docker volume, and adds a mount of it to every node in `config`. A host directory is not used,
+/// because a user other than root could not remove the files that pods create there.
 pub async fn share(docker: &Path, cluster: &str, config: &mut Value) -> Result<(), Error> {
     run_docker(docker, &["volume", "create", cluster]).await?;
-    // kind mounts only paths.
+    // kind can mount only host paths, not named Docker volumes, so look up the volume's path.
     let path = run_docker(docker, &["volume", "inspect", "--format", "{{.Mountpoint}}", cluster]).await?;
     for node in config["nodes"].as_array_mut().into_iter().flatten() {
         let mount = json!({"hostPath": path.trim(), "containerPath": ROOT});
@@ -101,8 +101,9 @@ fn objects(image: &str, serves_local: bool) -> Vec<Value> {
     ]
 }
 
-/// Assigns Gauntlet's provisioner to the storage classes that nothing else on the cluster would serve. A deployment is
-/// assumed to include a class's provisioner if a CSIDriver, or a container's arguments or variables, contain its name.
+/// Assigns Gauntlet's provisioner to the storage classes that nothing else on the cluster would serve. The manifests
+/// are assumed to include a class's provisioner if its name appears in a CSIDriver, or in a container's arguments or
+/// environment variables.
 pub fn adopt_classes(objects: &mut [Value]) {
     let drivers = objects.iter().filter(|object| object["kind"] == "CSIDriver");
     let containers = objects.iter().flat_map(gauntlet_cluster::images::containers);
