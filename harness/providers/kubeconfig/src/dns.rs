@@ -1,5 +1,5 @@
-//! Checks that the cluster's DNS is running before anything is created. Without it pods cannot find their database, and
-//! the deployment would be blamed.
+//! Checks that the cluster's DNS is running before anything is created. Without DNS, pods could not find each other,
+//! and Gauntlet would wrongly report a failure of the system under test.
 
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::poll::poll_until;

@@ -36,7 +36,8 @@ const GONE_WITHIN: Duration = Duration::from_secs(180);
 pub struct Kubeconfig {
     pub file: PathBuf,
     pub context: String,
-    /// Nodes may be cordoned and drained, even with other users' pods on them, and may run the privileged node agent.
+    /// Whether Gauntlet may run its privileged node agent, and may cordon and drain nodes, even nodes that run other
+    /// users' pods.
     pub node_faults: bool,
     pub agent_image: String,
 }
@@ -176,7 +177,7 @@ impl Provider for Kubeconfig {
     }
 }
 
-/// Removes partly deployed node agents, which are useless but privileged.
+/// Removes the node agents after their deployment has failed, so that no privileged pods are left behind.
 async fn roll_back_agents(running: &RemoteCluster, error: Error) -> Error {
     let error = error.doing("cannot deploy the node agents");
     match remove_run(&running.access, &running.id).await {
@@ -191,7 +192,7 @@ async fn remove_run(access: &Access, id: &str) -> Result<(), Error> {
     errors.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// The backend of a cluster that others administer; RBAC limits its capabilities.
+/// The backend of a cluster that Gauntlet does not own. The user's RBAC permissions limit what Gauntlet can do there.
 struct SharedBackend {
     denials: Denials,
     /// The command that removes Gauntlet's objects.

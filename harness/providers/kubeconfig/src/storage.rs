@@ -1,8 +1,8 @@
 //! Checks that a cluster can supply volumes for a system's PVCs before anything is created.
 //!
-//! A PVC that names no class gets the default one. If there is no default, or the named class does not exist, the
-//! PVC binds to an available, statically provisioned volume with the same class name. Classes and volumes in the
-//! system's own manifests count like those of the cluster.
+//! A PVC that names no class gets the default class. If there is no default, or the named class does not exist, the PVC
+//! binds to an available, statically provisioned volume with the same class name. The check considers the classes and
+//! volumes in the system's manifests as well as those already in the cluster.
 
 use gauntlet_cluster::access::Access;
 use gauntlet_core::Error;
@@ -20,7 +20,8 @@ const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 /// The number of PVCs or volumes per storage class. The empty name means no class.
 type Counts = BTreeMap<String, u64>;
 
-/// A system cannot start without its volumes, so a shortage fails the whole run.
+/// Checks that every PVC in `objects` can get a volume. A shortage fails the whole run, because the system could not
+/// start.
 ///
 /// # Errors
 /// There are fewer volumes than PVCs.

@@ -1,6 +1,6 @@
-//! Checks a run's permissions before it starts, and reports all missing ones together. The run fails if it lacks a base
-//! permission, which is one that every run needs. If it lacks a permission that only one capability needs, the
-//! scenarios that use that capability are ruled out.
+//! Checks a run's permissions before it starts, and reports all missing permissions together. The run fails if it lacks
+//! a *base permission*, which every run needs. Other permissions are needed only for a *capability*, such as draining
+//! nodes. If such a permission is missing, the scenarios that use the capability are skipped.
 //!
 //! - [`table`]: the required verbs
 

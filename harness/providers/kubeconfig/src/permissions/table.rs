@@ -24,26 +24,28 @@ const ALWAYS: &[Row] = &[
     (&["list", "watch"], "policy", "poddisruptionbudgets", ""),
     (&["list", "watch"], "", "events", ""),
     (&["list"], "", "limitranges", ""),
-    // Pods do not start until their service account exists.
+    // Gauntlet lists ServiceAccounts because a pod cannot start until its ServiceAccount exists.
     (&["list"], "", "serviceaccounts", ""),
     (&["list"], "", "persistentvolumeclaims", ""),
     // Discovery of the cluster's features.
     (&["list"], "storage.k8s.io", "storageclasses", ""),
     (&["list"], "storage.k8s.io", "csidrivers", ""),
     (&["list"], "networking.k8s.io", "ingressclasses", ""),
-    // The addresses that clients and pods connect to.
+    // Services have the addresses that test clients and pods connect to.
     (&["get", "list"], "", "services", ""),
-    // The system's namespaces, certificates and Secrets; Gauntlet's clients and the policies that admit them.
+    // Gauntlet creates the system's namespaces and Secrets, including certificates. It also creates its own client
+    // pods, and the NetworkPolicies that allow their traffic.
     (&OWNED, "", "namespaces", ""),
     (&["watch"], "", "namespaces", ""),
     (&OWNED, "", "secrets", ""),
     (&OWNED, "", "pods", ""),
     (&OWNED, "networking.k8s.io", "networkpolicies", ""),
-    // A WebSocket is opened with GET; since Kubernetes 1.35 both GET and CREATE are checked.
+    // Exec and port forwarding use a WebSocket, which is opened with GET. Since Kubernetes 1.35, the API server
+    // requires `create` as well as `get`.
     (&["get", "create"], "", "pods", "exec"),
     (&["get", "create"], "", "pods", "portforward"),
     (&["get"], "", "pods", "log"),
-    // Possible secrets in ConfigMaps must be known before anything is reported.
+    // ConfigMaps may contain credentials, which Gauntlet must know in order to redact them from its reports.
     (&["list"], "", "configmaps", ""),
 ];
 
@@ -58,7 +60,8 @@ const DRAINS: &[Row] = &[
 /// Running the node agent on every node.
 const AGENTS: &[Row] = &[(&OWNED, "apps", "daemonsets", "")];
 
-/// Adding ephemeral containers to running pods, and creating probe pods that a ConfigMap of Gauntlet owns.
+/// Adding ephemeral containers to running pods, and creating probe pods. A ConfigMap is created as the owner of the
+/// probe pods.
 const ENTERS: &[Row] = &[
     (&["patch"], "", "pods", "ephemeralcontainers"),
     (&OWNED, "", "configmaps", ""),
@@ -75,7 +78,7 @@ const RESTORES: &[Row] = &[
     (&["patch"], "apps", "statefulsets", "scale"),
 ];
 
-/// Gauntlet's PVCs and their cluster-scoped volumes.
+/// Creating Gauntlet's own PVCs, and patching their PersistentVolumes.
 const VOLUMES: &[Row] = &[(&OWNED, "", "persistentvolumeclaims", ""), (&["get", "patch"], "", "persistentvolumes", "")];
 
 /// What every run needs.
