@@ -1,5 +1,6 @@
-//! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix,
-//! as JUnit and as an HTML report.
+//! The results of an audit, rendered as a text matrix, as JUnit and as an HTML report. An audit tests the checks
+//! themselves, as in mutation testing. It runs scenarios on the healthy deployment, which should pass, and on
+//! *mutants*: deliberately broken variants of the deployment. A mutant is *killed* if a check detects it.
 
 use crate::junit::serialize;
 use crate::wrap::fitting;
@@ -35,7 +36,7 @@ pub enum Grade {
 }
 
 impl Grade {
-    /// The label in per-run output lines.
+    /// The word that is printed for this grade.
     pub fn word(self) -> &'static str {
         match self {
             Self::Killed => "killed",
@@ -90,7 +91,7 @@ impl Audited {
     }
 }
 
-/// The audit's exit code. A survivor or a false alarm takes precedence over inconclusive results.
+/// The audit's exit code. A surviving mutant or a false alarm fails the audit, even if other results are inconclusive.
 pub fn exit_code(results: &[Audited]) -> ExitCode {
     let has = |exit| results.iter().any(|audited| audited.grade.exit() == exit);
     if has(ExitCode::Failed) {
@@ -102,7 +103,8 @@ pub fn exit_code(results: &[Audited]) -> ExitCode {
     }
 }
 
-/// One line per scenario with its mutant counts by grade and the passes of the healthy deployment, followed by totals.
+/// Formats one line per scenario, followed by totals. Each line has the number of mutants with each grade, and how
+/// often the healthy deployment passed.
 pub fn matrix(results: &[Audited]) -> String {
     let mut scenarios: BTreeMap<&str, Vec<&Audited>> = BTreeMap::new();
     for audited in results {
@@ -151,7 +153,7 @@ fn summary(results: &[Audited]) -> String {
     )
 }
 
-/// A test case for each mutant, and for each healthy run of a scenario.
+/// Renders JUnit XML with a test case for each mutant, and for each run of a scenario on the healthy deployment.
 ///
 /// # Errors
 /// XML serialization failed.

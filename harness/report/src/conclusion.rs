@@ -5,7 +5,7 @@ use crate::model::RunModel;
 use gauntlet_core::words::plural;
 use gauntlet_core::{ExitCode, Outcome};
 
-/// `PASSED: 5 passed, 1 expected failure, 2 parts not tested`
+/// The last line of a run's summary, such as `PASSED: 5 passed, 1 expected failure, 2 parts not tested`.
 pub fn line(run: &RunModel) -> String {
     let verdict_counts = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
         let suffix = if word == "passed" { run.passed_suffix() } else { "" };

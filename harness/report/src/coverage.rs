@@ -1,4 +1,4 @@
-//! The table of what was tested of each workload, and the list of what was not tested.
+//! Builds the table that shows how each workload was tested, and the list of things that were not tested.
 
 use crate::model::RunModel;
 use gauntlet_core::coverage::{self, Coverage, Data, Gap, Program, Requests};
@@ -22,8 +22,8 @@ pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
     workloads(run).into_iter().map(row).collect()
 }
 
-/// A note on the workloads whose data is shown as `verified` although no client wrote to them, as in a test of backups.
-/// `None` if there is no such workload.
+/// A note that explains why a workload's data is shown as `verified` although no client wrote to the workload, as
+/// happens in a backup test. `None` if there is no such workload.
 pub fn verified_without_writes(run: &RunModel) -> Option<String> {
     let is_unwritten = |coverage: &Coverage| coverage.requests.iter().all(|sent| *sent > Requests::Writes);
     let names: Vec<String> = workloads(run)
@@ -47,8 +47,8 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
     names.into_iter().map(|(kind, names)| gap(kind, &names.join(", "))).chain(reasons).collect()
 }
 
-/// The checks to list as gaps: skipped checks and, in a failed scenario, the subjects that could not be tested. The
-/// failed verdict would otherwise hide those subjects.
+/// The checks to list as gaps. These are the skipped checks and, if any check failed, also the checks that report
+/// something as untested. The failure would otherwise hide them.
 fn untested_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_failed);
     let is_skipped = |result: &CheckResult| result.confirmed_outcome() == Some(Outcome::Skipped);

@@ -46,7 +46,8 @@ pub fn render(before: &RunModel, after: &RunModel) -> String {
     printable(&text)
 }
 
-/// Whether a scenario that passed in the first run did not pass in the second, including if it was skipped or not run.
+/// Whether any scenario passed in `before` but not in `after`. A scenario that `after` skipped or did not run counts as
+/// not passed.
 pub fn is_worse(before: &RunModel, after: &RunModel) -> bool {
     let has_passed = |outcome: &ScenarioOutcome| matches!(outcome.verdict, Verdict::Passed(_));
     let mut passed = before.outcomes.iter().filter(|outcome| has_passed(outcome));

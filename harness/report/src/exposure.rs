@@ -1,5 +1,5 @@
-//! Reports which kinds of fault, and which pairs of faults, a search has injected into each workload, and which it has
-//! not.
+//! Reports the fault coverage of a *search*: a run that injects random faults in order to find failures. For each
+//! workload, shows which kinds of fault and which pairs of faults were injected, and which were not.
 
 use crate::model::RunModel;
 use gauntlet_core::search::{Exposure, Searched};
@@ -19,7 +19,8 @@ pub struct Grid {
 pub struct GridRow {
     pub kind: String,
     pub count: usize,
-    /// How often this fault overlapped with the fault of each column; `None` if no step combines the two.
+    /// How often this fault overlapped with the fault of each column; `None` if the search never combines these two
+    /// faults.
     pub pairs: Vec<Option<usize>>,
 }
 
@@ -37,7 +38,7 @@ fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
 pub fn total(run: &RunModel) -> Option<String> {
     let sum = |count: fn(&Searched) -> usize| run.searches().map(count).sum();
     // `findings` has the names of the failures that a search found. If several shards found the same failure, merging
-    // keeps the outcome of only one. So count only the names that still have an outcome.
+    // keeps only one shard's outcome for it. So count only the names that still have an outcome.
     let findings = run.searches().flat_map(|search| &search.findings).filter(|name| run.outcome(name).is_some());
     let total = Searched {
         rounds: sum(|exposure| exposure.rounds),

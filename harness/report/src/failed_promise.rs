@@ -1,4 +1,5 @@
-//! The summary text of failed promises, shared by all reports.
+//! The summary text of failed promises, shared by all reports. A *promise* is a guarantee that the system's contract
+//! states, such as "a replica takes over from a lost primary".
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
@@ -13,7 +14,7 @@ pub struct FailedPromise<'a> {
     /// The promise's text from the contract, if the run recorded it. `reference` says where the text comes from.
     pub says: Option<&'a str>,
     pub reference: &'a str,
-    /// Whether a contract makes the promise. Otherwise it is a built-in check.
+    /// Whether the promise comes from a contract, rather than from one of Gauntlet's built-in checks.
     is_of_contract: bool,
     /// The failed result that provides the headline.
     pub lead: &'a CheckResult,
@@ -23,8 +24,8 @@ pub struct FailedPromise<'a> {
     pub explanations: Vec<&'a Explanation>,
 }
 
-/// One entry for each failed promise of a scenario. Results that have a summary sentence are preferred as the entry's
-/// `lead`, and among them, results whose time of failure is known.
+/// One entry for each failed promise of a scenario. An entry's `lead` is chosen from the promise's failed results:
+/// first by whether the result has a summary sentence, then by whether its time of failure is known.
 pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<FailedPromise<'a>> {
     let observations = &outcome.observations;
     let mut results: Vec<&CheckResult> =
@@ -112,7 +113,7 @@ impl<'a> FailedPromise<'a> {
         items
     }
 
-    /// The headline: the lead result's summary, or else the failed promise.
+    /// The headline: the summary of the `lead` result or, if it has none, `Failed:` followed by the promise's text.
     pub fn sentence(&self) -> String {
         let what = || self.says.map_or_else(|| self.lead.check.title(), str::to_owned);
         summary(self.lead).unwrap_or_else(|| format!("Failed: {}", what()))
@@ -140,7 +141,8 @@ fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
     all
 }
 
-/// `deploy/db.yaml:20 (StatefulSet db, containers[db].livenessProbe)`, or as much of it as is known.
+/// Where the cause is in the manifests, such as `deploy/db.yaml:20 (StatefulSet db, containers[db].livenessProbe)`. The
+/// file and the line are left out if they are unknown.
 fn place(cause: &Cause) -> Option<String> {
     let field = cause.field.as_ref()?;
     Some(cause.line.as_ref().map_or_else(|| field.to_string(), |line| format!("{line} ({field})")))
@@ -197,7 +199,8 @@ impl ScenarioOutcome {
         }
         let mut reasons = self.of_search();
         let found = self.observations.found.as_ref();
-        // A search's sentence ends with the summary of the failure, so that summary is not listed again.
+        // If a search found this failure, `found.sentence` already ends with the failure's summary. Do not list that
+        // summary again.
         let repeats_search_result =
             |line: &&str| line.starts_with("- ") && found.is_some_and(|found| is_repetition(line, &found.sentence));
         for failed in failed_promises(run, self) {
@@ -235,7 +238,7 @@ impl ScenarioOutcome {
         found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()
     }
 
-    /// Other workloads that were not ready when the startup failure became certain.
+    /// A line for each other workload that was still not ready when Gauntlet concluded that a workload cannot start.
     fn other_unready_workloads(&self) -> impl Iterator<Item = String> {
         let others = self
             .observations

@@ -121,7 +121,8 @@ fn change(before: Option<&CheckResult>, after: Option<&CheckResult>) -> Value {
     json!({"before": before.map(check), "after": after.map(check)})
 }
 
-/// The recorded and the new results of a run. `errors` name the scenarios that could not be rechecked.
+/// The output of a recheck: each scenario's recorded result and its new result. `errors` names the scenarios that could
+/// not be rechecked.
 pub fn recheck(all: &[Recheck], errors: &[String]) -> Value {
     let scenario = |recheck: &Recheck| {
         let changed = recheck.rows.iter().filter(|row| row.differs());

@@ -55,7 +55,7 @@ pub(crate) fn serialize(suites: impl IntoIterator<Item = TestSuite>) -> Result<S
     Ok(without_root_skipped_attribute(&text))
 }
 
-/// Renders a file with a single error, for a command that has no result yet.
+/// Renders a JUnit file with a single error. CI systems see this file if Gauntlet ends before it has a result.
 ///
 /// # Errors
 /// XML serialization failed.
@@ -113,7 +113,7 @@ fn system(run: &RunModel) -> &str {
     run.header.as_ref().map_or("gauntlet", |header| &header.system)
 }
 
-/// Removes the `skipped` attribute from `<testsuites>`: the crate writes it, but Jenkins' schema forbids it.
+/// Removes the `skipped` attribute from `<testsuites>`: `quick_junit` writes it, but Jenkins' schema forbids it.
 fn without_root_skipped_attribute(text: &str) -> String {
     let Some(root) = text.find("<testsuites").and_then(|from| Some(from..from + text[from..].find('>')?)) else {
         return text.to_owned();
@@ -122,7 +122,7 @@ fn without_root_skipped_attribute(text: &str) -> String {
     format!("{}{}{}", &text[..root.start], attributes.join(" "), &text[root.end..])
 }
 
-/// A suite with a test case for each promise; none where the contract has no promise.
+/// A suite with a test case for each promise. `None` if the contract has no promises.
 fn promises(run: &RunModel) -> Option<TestSuite> {
     let promises = promises::judge_all(run);
     let name = format!("gauntlet.{}.promises", system(run));
@@ -230,7 +230,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     };
     let checks = observations.checks.iter().map(check);
     let faults = observations.faults.iter().map(fault);
-    // Jenkins and GitLab turn attachments into links. Each needs its own line.
+    // Jenkins and GitLab turn attachments into links. Each attachment must be on its own line.
     let files = attachments(run, outcome).into_iter();
     let attached = files.map(|file| format!("[[ATTACHMENT|{}]]", directory.join(file).display()));
     let out: Vec<String> = faults.chain(checks).chain(attached).collect();
@@ -238,8 +238,8 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     case
 }
 
-/// The files that a test case links, relative to the run's directory. These are the HTML report, the schedule that a
-/// search found, the cluster's state and events, and any log that the explanation of a failure refers to.
+/// The files that a test case links, relative to the run's directory: the HTML report, the fault schedule that
+/// reproduces a search's failure, the cluster's state and events, and the logs that explain a failure.
 fn attachments<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<&'a str> {
     let observations = &outcome.observations;
     let schedule = observations.found.iter().map(|found| found.file.as_str());
@@ -279,7 +279,7 @@ fn status(verdict: &Verdict, reasons: &[String]) -> TestCaseStatus {
         Verdict::Inconclusive { .. } => (TestCaseStatus::non_success(NonSuccessKind::Error), "inconclusive"),
         Verdict::Skipped { .. } => (TestCaseStatus::skipped(), "skipped"),
     };
-    // A message is one line.
+    // The `message` attribute gets only the first line. The body has the full text.
     let first = reasons.first().and_then(|reason| reason.lines().next());
     status.set_message(first.unwrap_or(kind));
     status.set_type(kind);

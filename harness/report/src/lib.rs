@@ -1,7 +1,7 @@
 //! Reports. They are built from events alone, so every report can be regenerated from a run's `events.jsonl`.
 //!
 //! - [`model`]: the run model, built once from events for all reports; [`timeline`]: the events of one scenario
-//! - [`reporter`]: feeds the events of a running run to reports
+//! - [`reporter`]: feeds events to the reports while a run is in progress
 //! - [`text`]: the sentences of all reports
 //! - [`table`]: the summary at the end of a run; [`terminal`]: live progress; `wrap`: fits both into a terminal
 //! - [`matrix`]: the network matrix as text
@@ -10,14 +10,14 @@
 //! - [`promises`]: the result of each promise
 //! - [`recheck`]: results of a recheck
 //! - [`diff`]: two runs side by side
-//! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
-//! - [`scope`]: what a run has tested, and what limits its verdict most
-//! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
+//! - [`merge`]: combines the shards of a run into one run; [`history`]: many runs side by side
+//! - [`scope`]: what a run has tested, and the most important limitation of its verdict
+//! - [`coverage`]: how each workload was tested; [`conclusion`]: the verdict of a run in one line
 //! - `exposure`: the faults, and pairs of faults, that a search injected into each workload
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`json`]: the documents of `--output json`
 //! - [`lint`]: lint findings
-//! - [`audit`]: which checks killed a system's mutants
+//! - [`audit`]: which checks detected the deliberately broken variants (mutants) of a system
 //! - [`stream`]: events as they happen, for other programs
 //! - [`html`]: the HTML report
 //! - [`times`]: durations of stages and phases

@@ -39,7 +39,7 @@ pub struct Summary {
 /// A finding and where it is.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// The built-in check that the finding fails.
+    /// The built-in check that this finding violates.
     pub breaks: BuiltInCheck,
     pub file: String,
     /// Counted from 1.

@@ -132,7 +132,7 @@ fn times(run: &RunModel) -> String {
     )
 }
 
-/// What was tested of each workload, with the warnings and the gaps.
+/// The table that shows how each workload was tested, followed by the warnings and the things that were not tested.
 fn workloads(run: &RunModel) -> String {
     let row = |cells: [String; 5]| format!("| {} |\n", cells.map(|cell| escaped(&cell)).join(" | "));
     let mut text: String = coverage::rows(run).into_iter().map(row).collect();

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 /// The maximum number of unexpected cells to list. The remaining cells are only counted.
 const MAX_LISTED_CELLS: usize = 40;
 
-/// The counts, then a table of what differs.
+/// Renders the cell counts, followed by the cells whose result was not the expected one.
 pub fn render(matrix: &Matrix) -> String {
     let mut text = format!("matrix of {}", tally(&matrix.tally()));
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();

@@ -19,7 +19,7 @@ findings! {
         );
 }
 
-/// The events of one shard, and its directory, by which error messages name the shard.
+/// One shard's events. Error messages identify the shard by its `directory`.
 pub struct Part {
     pub directory: String,
     pub records: Vec<Record>,
@@ -53,8 +53,8 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     records.retain(|record| match &record.event {
         Event::RunStarted(_) | Event::RunFinished { .. } => false,
         Event::DiagnosticsCollected { file, .. } => kept_paths.insert(file.path.clone()),
-        // A shard that started no cluster has fetched no images, so its digest does not cover them. Drop that digest if
-        // another shard has one that does.
+        // A shard that started no cluster has fetched no images, so its digest does not cover images. Drop such a
+        // digest if another shard's digest does cover them.
         Event::DeploymentDigest { digest, .. } => digest.images.is_some() == any_shard_has_images,
         // `Contents` counts the containers that ran their real image. Keep the event with the highest count.
         Event::Contents(contents) => models
@@ -125,7 +125,7 @@ struct MergedHeader {
     allow_empty: bool,
 }
 
-/// Combines the shards' headers, based on that of the first shard. `None` if there is no shard.
+/// Combines the shards' headers, starting from the first shard's header. `None` if there is no shard.
 fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
     let mut headers: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(shard_header).collect();
     headers.sort_by_key(|(_, whole_run)| whole_run.shard.number);
@@ -205,8 +205,8 @@ mod tests {
     use crate::model::tests::{finished, header, observations, skipped};
     use gauntlet_core::{Observations, Outcome};
 
-    /// A shard of a run of the scenarios `a` and `b`. The shard has planned the scenario of its first result. An
-    /// outcome of `None` means skipped.
+    /// Builds one shard of a run that has the scenarios `a` and `b`. Only the first scenario in `results` is in the
+    /// shard's plan. An outcome of `None` means that the scenario was skipped.
     fn part(shard: &str, results: &[(&str, Option<Outcome>)], exit: Option<ExitCode>) -> Part {
         let Event::RunStarted(mut header) = header(&[results[0].0]) else { unreachable!("a header") };
         let scenarios = vec!["a".to_owned(), "b".to_owned()];

@@ -159,7 +159,8 @@ impl RunModel {
                     diagnostics: diagnostics.clone(),
                 });
             }
-            // Metrics come from the outcome, and waiting events only matter live.
+            // These events are not stored: metrics are taken from the scenario's outcome, and `Waiting` is only for
+            // live progress output.
             Event::Measured { .. }
             | Event::Waiting { .. }
             | Event::PodChanged { scenario: None, .. }
@@ -254,7 +255,7 @@ impl RunModel {
     /// Describes each image that no stub replaces: its digest and source, the packaged program that ran in its place,
     /// or why it could not run.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
-        // Packaged programs that a contract has asked for need no explanation.
+        // Leave out a packaged program if the contract asked for it, since that needs no explanation.
         let listed = self
             .resolved_images
             .iter()
@@ -331,13 +332,14 @@ impl RunModel {
         !entry.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
     }
 
-    /// The suffix for *passed* if none of the deployment's own programs ran.
+    /// The text that follows the word "passed": ` (manifests only)` if none of the deployment's own programs ran, and
+    /// otherwise nothing.
     pub fn passed_suffix(&self) -> &'static str {
         let is_of_manifests_only = self.header.as_ref().is_some_and(RunHeader::is_of_manifests_only);
         if is_of_manifests_only { " (manifests only)" } else { "" }
     }
 
-    /// The file of diagnostics at a path, which is relative to the run's directory.
+    /// Looks up a diagnostics file by its path, which is relative to the run's directory.
     pub fn file(&self, path: &str) -> Option<&DiagnosticsFile> {
         self.timelines
             .iter()
@@ -400,8 +402,9 @@ impl ScenarioOutcome {
         first_failures.into_iter().map(lines).collect()
     }
 
-    /// Lines for the skipped checks of unconfirmed promises. Checks that would have passed are only counted, and each
-    /// of the others gets a line. Checks that would have failed are not here: they are among the run's warnings.
+    /// Describes the checks that are marked as skipped because nobody has confirmed their promise. Checks that would
+    /// have passed are counted in one line, and every other check gets its own line. Checks that would have failed are
+    /// reported among the run's warnings instead.
     pub fn unconfirmed(&self) -> Vec<String> {
         let is_skipped = |result: &&CheckResult| result.is_unconfirmed() && result.outcome == Outcome::Skipped;
         let checks = self.observations.checks.iter().filter(is_skipped);

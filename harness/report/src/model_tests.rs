@@ -70,7 +70,7 @@ pub(crate) fn model(events: impl IntoIterator<Item = Event>) -> RunModel {
     RunModel::from_records(&records)
 }
 
-/// A text with single spaces between its words, so that it does not matter where lines are wrapped.
+/// Replaces all whitespace between words with single spaces, so that tests do not depend on line wrapping.
 pub(crate) fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<&str>>().join(" ")
 }
@@ -150,7 +150,7 @@ pub(crate) fn unconfirmed_events() -> Vec<Event> {
     let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
     header.promises[0].unconfirmed = true;
     header.stubs.insert("shop/web".into(), "a stub that answers on 80 and does nothing".into());
-    // Some real program ran, such as the server of a store.
+    // At least one real program ran, such as a database server.
     header.has_real_programs = true;
     let mut seen = observations(Outcome::Failed);
     seen.checks = seen.checks.into_iter().map(CheckResult::unconfirmed).collect();

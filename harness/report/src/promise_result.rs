@@ -1,4 +1,4 @@
-//! The results that a promise can have in a run.
+//! The results that a promise can have in a run. A *promise* is a guarantee that the system's contract states.
 
 use gauntlet_core::event::Promised;
 use gauntlet_core::expected_failure::ExpectedFailure;
@@ -23,7 +23,8 @@ impl JudgedPromise<'_> {
         !matches!(self.result, PromiseResult::NotJudged(_))
     }
 
-    /// The document section from the promise's reference: `Security` for `guide.md, Security; Scaling`.
+    /// The section of the documentation that the promise's reference names first. For example, the reference
+    /// `guide.md, Security; Scaling` gives `Security`.
     pub fn section(&self) -> &str {
         section(&self.promised.reference)
     }
@@ -93,7 +94,7 @@ pub enum NotJudged<'a> {
     Open {
         check: &'a CheckResult,
     },
-    /// The promise is unconfirmed, so its checks decide nothing.
+    /// Nobody has confirmed the promise, so its checks do not affect any verdict.
     Unconfirmed {
         has_failed: bool,
     },

@@ -42,7 +42,7 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     if !failed.is_empty() {
         return PromiseResult::Failed { scenarios: failed };
     }
-    // A failed check after an unproven fault counts as inconclusive.
+    // A check counts as inconclusive if it failed after a fault that Gauntlet could not prove.
     let inconclusive = scenarios(&|_, result| result.is_failed() || result.outcome == Outcome::Inconclusive);
     if !inconclusive.is_empty() {
         return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: inconclusive });
@@ -55,9 +55,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         return PromiseResult::Warned { warning };
     }
     let passed = results.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
-    // For each passed check, this is `Some(program)` if the program that enforces the promise did not run, so that only
-    // settings were checked. `None` sorts first, so the minimum is a program only if that is true of every passed
-    // check.
+    // Each entry belongs to one passed check. It is `Some(program)` if only settings were checked, because the program
+    // that enforces them did not run. `None` sorts before `Some`, so the minimum below is `Some` only if every passed
+    // check was limited to settings.
     let absent_programs: Vec<Option<&str>> =
         passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
     match (absent_programs.into_iter().min(), first_with(Outcome::Skipped)) {
@@ -93,12 +93,13 @@ fn scenarios_without_result<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str
     checking_scenarios.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }
 
-/// The name of a scenario without its version of Kubernetes and the number of its repetition.
+/// The name of a scenario without the suffixes for the Kubernetes version (`@1.35`) and the repetition (`#2`).
 fn base_name(name: &str) -> &str {
     name.split(['@', '#']).next().unwrap_or(name)
 }
 
-/// Whether a scenario's observations count: every fault is proven, and no error occurred.
+/// Whether a scenario's observations can be trusted: Gauntlet has evidence for every injected fault, and no error
+/// occurred.
 fn is_proven(outcome: &ScenarioOutcome) -> bool {
     let Verdict::Inconclusive { reasons } = &outcome.verdict else { return outcome.observations.unproven().is_empty() };
     !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. } | Reason::NoFault | Reason::Error { .. }))

@@ -147,8 +147,8 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
     assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
 }
 
-/// Gauntlet cannot know whether the cluster runs a program that is not part of the deployment. Only observed behaviour
-/// proves that it does.
+/// If the program that enforces a promise is not part of the deployment, Gauntlet cannot know whether the cluster runs
+/// it. Only observed behaviour, such as a refused pod, proves that the program runs.
 #[test]
 fn observed_behaviour_proves_a_promise_of_an_external_program() {
     let setting = || Finding::from(Compared { properties: vec!["rule".into()], differences: vec![] });

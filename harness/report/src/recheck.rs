@@ -1,4 +1,4 @@
-//! Text output of a recheck, differences first.
+//! Text output of a *recheck*, which evaluates checks again on the data that a run saved. Changed scenarios come first.
 
 use crate::text::check::word;
 use crate::text::verdict::control;
@@ -6,7 +6,7 @@ use gauntlet_core::checks::recheck::{Recheck, Row};
 use gauntlet_core::terminal::printable;
 use std::fmt::Write as _;
 
-/// Renders each rechecked scenario. `lists_unchanged` also lists unchanged results.
+/// Renders each rechecked scenario. With `lists_unchanged`, unchanged results are listed instead of only counted.
 pub fn render(scenarios: &[Recheck], lists_unchanged: bool) -> String {
     let mut text = String::new();
     let (differ, same): (Vec<&Recheck>, Vec<&Recheck>) = scenarios.iter().partition(|recheck| recheck.differs());

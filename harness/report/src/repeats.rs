@@ -35,7 +35,7 @@ pub struct Repetition {
 }
 
 impl Repeated {
-    /// `8 of 10 passed: 80 %, between 49 and 94 % at 95 % confidence`.
+    /// The pass rate as text, such as `8 of 10 passed: 80 %, between 49 and 94 % at 95 % confidence`.
     pub fn rate(&self) -> String {
         if self.judged == 0 {
             return "no repetition passed or failed".to_owned();

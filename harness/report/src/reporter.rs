@@ -1,4 +1,4 @@
-//! Feeds the events of a running run to all reporters, which share one run model.
+//! Feeds events to all reporters while a run is in progress. The reporters share one run model.
 
 use crate::model::RunModel;
 use gauntlet_core::event::{Consumer, Record};

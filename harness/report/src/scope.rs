@@ -31,7 +31,7 @@ pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
     all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
 }
 
-/// `2026-03-01 02:17 UTC`
+/// Formats a Unix time in milliseconds, as in `2026-03-01 02:17 UTC`.
 pub fn date(at_ms: u64) -> String {
     let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
     at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M UTC").to_string())

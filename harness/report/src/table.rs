@@ -30,13 +30,15 @@ const MAX_LINE_CHARS: usize = 480;
 /// Maximum characters of a note: enough to name what ran in place of each image of a large system.
 const MAX_NOTE_CHARS: usize = 1600;
 
-/// The narrowest column in which a workload's faults are wrapped.
+/// The minimum width of the `faults` column in the table of workloads.
 const FAULTS_WIDTH: usize = 18;
 
-/// Options that the printed rerun command omits. They only compare the rerun with this run, or state a default.
+/// Options that are left out of the printed rerun command. The `--expect-*` options only compare the rerun with this
+/// run, and `--cluster embedded` is the default.
 const OMITTED_OPTIONS: [&str; 3] = ["--expect-digest ", "--expect-placement ", "--cluster embedded "];
 
-/// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
+/// Renders the summary: the scenarios, the workloads, the report's path and finally the verdict. With `colour`, the
+/// verdicts are highlighted.
 pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed: {}\n", header.seed));
     let report = prose(&format!("report: {}", directory.join("index.html").display()), 0);
@@ -83,7 +85,8 @@ fn notes(run: &RunModel) -> String {
     run.caveats().into_iter().chain(images).chain(unexpected).map(|text| note(&text, 0)).collect()
 }
 
-/// A line for each scenario that ran, with the reasons why it did not pass, and then the scenarios that did not run.
+/// A line for each scenario that ran, followed by its reasons if it did not pass. The scenarios that did not run are
+/// listed last.
 fn scenarios(run: &RunModel, directory: &Path, colour: bool) -> String {
     let (skipped, executed): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
         run.outcomes.iter().partition(|outcome| matches!(outcome.verdict, Verdict::Skipped { .. }));
@@ -121,7 +124,7 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> Strin
 
 /// For a scenario that did not pass, the path of its diagnostics and the command that runs it again.
 fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
-    // A search needs no rerun command if it has findings, since each finding has its own.
+    // A search that found failures needs no rerun command, since each failure is listed with its own command.
     let has_findings = outcome.observations.searched.as_ref().is_some_and(|search| !search.findings.is_empty());
     if has_findings || !matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         return String::new();
@@ -147,7 +150,8 @@ fn totals(run: &RunModel) -> String {
     rates.chain(exposure::of_shards(run)).chain(promise_summary).map(|line| prose(&line, 0)).collect()
 }
 
-/// What was tested of each workload, in aligned columns. The faults are wrapped within their column if it has room.
+/// The table that shows how each workload was tested. A long list of faults wraps within the last column, unless that
+/// column would be too narrow.
 fn workloads(run: &RunModel) -> String {
     let mut rows = coverage::rows(run);
     if rows.is_empty() {

@@ -1,4 +1,4 @@
-//! Pod names that are stable across runs, although a Deployment generates new ones each time.
+//! Removes the generated suffixes from pod names, so that the pods of two runs can be compared.
 
 /// Turns `web-98d69bb67-8kcb4` into `web-*`. Stable names are unchanged.
 pub(super) fn stable_name(name: &str) -> String {

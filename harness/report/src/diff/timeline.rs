@@ -163,7 +163,8 @@ fn actions(timeline: &ScenarioTimeline) -> Moments {
     )
 }
 
-/// Pod state changes. A pod that is already up when first seen is not a change. Gauntlet's client pods are excluded.
+/// The times at which pods changed state. The first observation of a pod counts as a change only if the pod is pending
+/// or starting. Gauntlet's client pods are excluded.
 fn changes(timeline: &ScenarioTimeline) -> Moments {
     let is_new = |state| matches!(state, PodState::Pending | PodState::Starting);
     let mut changes = Vec::new();

@@ -13,7 +13,7 @@ const MAX_LISTED_OBJECTS: usize = 6;
 pub(super) struct Inputs<'a> {
     pub commit: Option<String>,
     objects: Option<&'a BTreeMap<String, String>>,
-    /// The digest of all objects, with the values of Secrets.
+    /// The digest of all objects together. Unlike the digests in `objects`, it covers the values of Secrets.
     overlay: Option<&'a str>,
     /// The command-line options with their values, without the leading dashes.
     options: BTreeSet<&'a str>,

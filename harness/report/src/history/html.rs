@@ -18,7 +18,8 @@ pub fn render(histories: &[History]) -> Result<String, String> {
         .map_err(|error| format!("cannot write the HTML report: {error}"))
 }
 
-/// The points of a line in a box of 120 by 20, whose bottom is zero.
+/// The points of an SVG polyline that shows the trend. The chart is 120 wide and 20 high, with the value zero at the
+/// bottom.
 fn sparkline(trend: &Trend) -> String {
     let maximum = trend.values.iter().flatten().fold(f64::MIN_POSITIVE, |maximum, value| maximum.max(*value));
     let step = 120.0 / trend.values.len().saturating_sub(1).max(1) as f64;

@@ -49,7 +49,7 @@ pub fn render(histories: &[History]) -> String {
     text
 }
 
-/// A line for each scenario with a sign for each run, then the regressions.
+/// Renders a history as plain text: a line for each scenario with one symbol per run, followed by the regressions.
 pub fn plain(history: &History) -> String {
     let mut text = format!(
         "{}: {}, the oldest first (. passed, F failed, ? inconclusive, - skipped)\n",
@@ -71,7 +71,7 @@ pub fn plain(history: &History) -> String {
     printable(&text)
 }
 
-/// The lines of each regression, and one that names the flaky scenarios.
+/// A group of lines for each regression, followed by one line that names the flaky scenarios, if there are any.
 fn regression_and_flake_lines(history: &History) -> Vec<Vec<String>> {
     let regressions = history.scenarios.iter().flat_map(|row| {
         row.regressions.iter().map(move |regression| {

@@ -18,7 +18,7 @@ use gauntlet_core::{Metric, Unit, Verdict};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The runs of one overlay on one kind of cluster.
+/// The runs of one overlay (a variant of the system's manifests) on one kind of cluster.
 #[derive(Debug, Serialize)]
 pub struct History {
     pub system: String,
@@ -26,7 +26,7 @@ pub struct History {
     pub provider: String,
     /// The runs, oldest first. Each list in a [`Row`] has one entry per run.
     pub runs: Vec<Run>,
-    /// Scenarios that fail now come first, then scenarios that failed earlier.
+    /// One row per scenario. Scenarios that are still failing come first, followed by scenarios that failed earlier.
     pub scenarios: Vec<Row>,
 }
 
@@ -44,7 +44,8 @@ pub struct Run {
 #[derive(Debug, Serialize)]
 pub struct Row {
     pub scenario: String,
-    /// The verdict in each run; `None` if the run did not include the scenario. For repetitions, the worst verdict.
+    /// The verdict in each run; `None` if the run did not include the scenario. If a run repeated the scenario, this is
+    /// the worst verdict.
     pub verdicts: Vec<Option<&'static str>>,
     pub regressions: Vec<Regression>,
     /// Whether the scenario has both passed and failed with the same manifests, contract, options, images and versions.
@@ -70,15 +71,15 @@ pub struct Regression {
 pub struct Trend {
     pub name: String,
     pub unit: Unit,
-    /// The value in each run; `None` if it was not measured. For repetitions, the largest value.
+    /// The value in each run; `None` if it was not measured. If a run repeated the scenario, this is the largest value.
     pub values: Vec<Option<f64>>,
 }
 
 /// A run, and the link to its HTML report.
 pub type Recorded = (RunModel, Option<String>);
 
-/// Builds one history for each system, overlay and provider. A history shows only the `last` runs, but a regression may
-/// name an earlier one as its first bad run.
+/// Builds one history for each system, overlay and provider. A history shows at most `last` runs, the most recent ones.
+/// A regression may still name an older run as its first bad run.
 pub fn from_runs(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
     runs.sort_by_key(|(run, _)| run.started_ms);
     let mut groups: BTreeMap<[String; 3], Vec<Recorded>> = BTreeMap::new();
@@ -172,7 +173,8 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], first_shown: us
     }
 }
 
-/// The trend of each metric over the outcomes that passed or failed. `cells` has one scenario's outcomes in each run.
+/// The trend of each metric of one scenario. `cells` has the scenario's outcomes in each run. Skipped and inconclusive
+/// outcomes are ignored.
 fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
     let mut trends: Vec<Trend> = Vec::new();
     for (run_index, outcomes) in cells.iter().enumerate() {
@@ -201,7 +203,7 @@ impl History {
         format!("{}{overlay} on {}", self.system, self.provider)
     }
 
-    /// `run 3 (20260301-021700-ab12)`
+    /// Names a run for the reader by its column and its id, such as `run 3 (20260301-021700-ab12)`.
     pub fn named(&self, id: &str) -> String {
         let at = self.runs.iter().position(|run| run.id == id);
         at.map_or_else(|| format!("the earlier run {id}"), |at| format!("run {} ({id})", at + 1))

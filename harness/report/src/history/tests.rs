@@ -1,11 +1,12 @@
-//! Histories of runs whose verdicts and inputs are given.
+//! Tests of run histories, built from runs with given verdicts and inputs.
 
 use super::*;
 use crate::model::tests::{finished, header, observations};
 use gauntlet_core::contents::{Commit, Contents};
 use gauntlet_core::{Event, Outcome, Record, RunId};
 
-/// A history of nightly runs, each given by the outcome of the scenario `a` and the digest of the only object.
+/// Builds a history of nightly runs. Each pair describes one run: the outcome of the scenario `a`, and the digest of
+/// the only deployed object.
 fn nights(nights: &[(Outcome, &str)]) -> History {
     from_runs(recorded(nights), 30).remove(0)
 }

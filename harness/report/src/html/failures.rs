@@ -156,7 +156,7 @@ fn detail(result: &CheckResult) -> String {
     shortened(&sentence(&failed_promise::seen(result)), MAX_SUMMARY_CHARS + example.map_or(0, str::len))
 }
 
-/// The line for a further failed result of the same promise.
+/// The line for one of a promise's other failed results, which are listed below the headline.
 fn also(result: &CheckResult) -> String {
     truncate_summary(&summary(result).unwrap_or_else(|| sentence(&failed_promise::seen(result))))
 }

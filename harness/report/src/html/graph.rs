@@ -39,7 +39,7 @@ impl Drawing {
         let mut peers = Vec::from_iter(edges.iter().map(|edge| &edge.to).collect::<BTreeSet<_>>());
         let height = ROW_HEIGHT * callers.len().max(peers.len());
         let left = spread(&callers, height);
-        // Fewer lines cross if a peer is at the mean height of its callers.
+        // Sort the peers by the mean vertical position of their callers, so that fewer lines cross.
         peers.sort_by_cached_key(|peer| {
             let heights: Vec<usize> =
                 edges.iter().filter(|edge| edge.to == **peer).map(|edge| left[&edge.from]).collect();

@@ -8,7 +8,8 @@ use gauntlet_core::matrix::{Cell, Matrix};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// How many differences are listed above the grid, and how many more can be expanded. The grid has all of them.
+/// The first `MAX_VISIBLE` differences are listed above the grid, and the reader can expand up to `MAX_EXPANDABLE`
+/// more. The grid itself shows all differences.
 const MAX_VISIBLE: usize = 12;
 const MAX_EXPANDABLE: usize = 200;
 
@@ -168,7 +169,8 @@ fn expected(cell: &Cell) -> String {
     }
 }
 
-/// The differences, failed ones first. Ports of one connection with the same difference are merged.
+/// The differences, with failures first. Cells that have the same source, destination and result are merged into one
+/// entry that lists their ports.
 fn differences(matrix: &Matrix) -> Vec<Difference> {
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();
     differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Failed));

@@ -5,7 +5,8 @@ use crate::model::RunModel;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
 use gauntlet_core::words::plural;
 
-/// The distances between two labels of the time axis, in seconds. A longer run gets a multiple of the last one.
+/// The possible distances between two labels on the time axis, in seconds. A very long run uses a multiple of the
+/// largest distance.
 const STEPS: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
 
 /// The maximum number of labels on the time axis. More would overlap on a phone.
@@ -26,7 +27,7 @@ pub struct Row {
     pub faults: Vec<Mark>,
     /// The moments at which checks failed.
     pub failures: Vec<Mark>,
-    /// The first fault, and the number of other faults.
+    /// The description of the first fault, followed by the number of other faults.
     pub caption: String,
 }
 

@@ -55,7 +55,7 @@ impl Link {
     }
 }
 
-/// Promises of one section of the document.
+/// The promises that come from one section of the system's documentation.
 pub struct Section {
     pub name: String,
     pub promises: Vec<PromiseRow>,

@@ -65,7 +65,8 @@ pub struct EventRow {
     pub is_warning: bool,
 }
 
-/// One part of the proof of a fault.
+/// One piece of evidence about a fault: that it took effect, that it was healed, or that the baseline without the fault
+/// was clean.
 pub struct ProofRow {
     pub label: &'static str,
     pub is_proven: bool,
@@ -82,7 +83,7 @@ pub struct MetricView {
     pub limit: Option<String>,
     /// Whether the value exceeds the limit.
     pub over: bool,
-    /// Width of the bar and place of the limit, in percent.
+    /// The width of the bar and the position of the limit's marker, both in percent.
     pub bar: Option<(String, String)>,
 }
 
@@ -144,7 +145,8 @@ pub struct FileView {
 pub struct SearchCoverage {
     /// `1.2 MiB of 5.6 MiB`.
     pub share: String,
-    /// Truncated files: the embedded share, name and link of each.
+    /// The files that are only partly embedded. Each entry has the embedded size out of the total, the file's name and
+    /// its link.
     pub parts: Vec<(String, String, String)>,
 }
 
@@ -247,8 +249,8 @@ fn metric(metric: &Metric) -> MetricView {
     }
 }
 
-/// Percentages for a metric's bar, scaled to the larger of value and limit plus a margin. A limit of 0 is at the left
-/// end.
+/// The width of a metric's bar and the position of its limit, in percent. The full width is 5 % more than the larger of
+/// the two numbers. A limit of 0 is at the left end.
 fn bar(value: f64, limit: f64) -> (String, String) {
     let full_width = value.max(limit) * 1.05;
     let share = |part: f64| if full_width > 0.0 { (part / full_width * 100.0).clamp(0.0, 100.0) } else { 0.0 };

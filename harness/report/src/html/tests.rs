@@ -96,8 +96,8 @@ fn the_headline_states_the_runs_result() {
     }
 }
 
-/// A promise is *only configured* if just its settings were checked. The report's section on what was tested gives the
-/// number of such promises.
+/// A promise is *only configured* if Gauntlet checked its settings, but not the behaviour that they should cause. The
+/// report's section on what was tested gives the number of such promises.
 #[test]
 fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
     for (others, expected) in
@@ -325,7 +325,7 @@ fn system_output_is_escaped() {
 fn the_html_report_is_self_contained() {
     let page = page(vec![header(&["a"]), error(), Event::RunFinished { exit: ExitCode::Inconclusive, took_ms: 5 }]);
     let attributes = ["src=", "href=\"http", "href=\"//", "@import", "url(http"];
-    // The chart library names its home in its first comment only.
+    // The chart library contains its homepage's URL, but only in a comment, which none of these patterns match.
     for attribute in attributes {
         assert!(!page.contains(attribute), "{attribute}");
     }

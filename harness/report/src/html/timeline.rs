@@ -18,7 +18,7 @@ pub struct Timeline {
     to: i64,
     phases: Vec<Span>,
     faults: Vec<Span>,
-    /// The periods in which the lost writes had been acknowledged.
+    /// The periods during which the system acknowledged writes that it later lost.
     losses: Vec<Span>,
     pods: Vec<Pod>,
     events: Vec<Tick>,
@@ -74,7 +74,8 @@ struct Moment {
 pub struct Client {
     pub name: String,
     groups: Vec<Group>,
-    /// For each second, the acknowledged writes that are lost. Empty if there are none.
+    /// For each second, the number of writes that were acknowledged in that second and later lost. Empty if no write
+    /// was lost.
     lost: Vec<Option<u32>>,
     /// Whether a failed check is about this client's failed operations.
     is_blamed: bool,
@@ -206,7 +207,8 @@ impl Axis {
         timeline.events.iter().map(tick).collect()
     }
 
-    /// The moments of failed checks, falling back to the time of detection.
+    /// The time at which each failed check failed. If that time is unknown, the time at which the failure was detected
+    /// is used.
     fn moments(&self, timeline: &ScenarioTimeline, results: &[CheckResult]) -> Vec<Moment> {
         let exact = moments(results).filter(|(_, moment)| moment.loss.is_none()).map(|(result, moment)| Moment {
             at: self.at(moment.at_ms),

@@ -47,9 +47,9 @@ pub struct HtmlReport {
     tested: Vec<(&'static str, String)>,
     /// The most important limitation of the verdict.
     limit: Option<String>,
-    /// How many entries the filter has for each verdict.
+    /// The number of entries with each verdict, for the report's filter.
     filters: Vec<(&'static str, usize)>,
-    /// Caveats for all verdicts: unconfirmed promises, stubs.
+    /// Caveats that apply to all verdicts, such as promises that are unconfirmed, or stubs that replaced real programs.
     caveats: Vec<String>,
     overview: Option<Overview>,
     failures: Vec<Failure>,
@@ -68,7 +68,7 @@ pub struct HtmlReport {
     not_looked_at: Vec<(String, String, Citation)>,
     /// The document's passage for each promise.
     passages: Vec<Passage>,
-    /// The contract in the run's directory.
+    /// The path of the contract, relative to the run's directory, if the run saved the contract.
     contract: Option<&'static str>,
     /// The failed and inconclusive scenarios, which directly follow the list of failures.
     needing_attention: Vec<Scenario>,
@@ -95,7 +95,7 @@ struct RepeatView {
     name: String,
     rate: String,
     metrics: Vec<String>,
-    /// Each repetition with its anchor, if the repetitions differ.
+    /// Each repetition with its HTML anchor. Empty if all repetitions ended the same way.
     repetitions: Vec<(String, Repetition)>,
 }
 
@@ -277,7 +277,8 @@ fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
     !passing.is_empty() && passing.iter().all(|result| header.absent_program(result).is_some())
 }
 
-/// Whether no check counts because all checked promises are unconfirmed.
+/// Whether the run is inconclusive only because nobody has confirmed the promises that it checked. Checks of
+/// unconfirmed promises do not affect a verdict.
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();

@@ -24,7 +24,8 @@ impl Report {
     }
 }
 
-/// Converts a finding to JSON. Its values are left out, because secrets are removed only from its message.
+/// Converts a finding to JSON. The finding's structured values are left out, because credentials are redacted only from
+/// its message.
 fn describe(located: &Located) -> Value {
     json!({
         "check": located.breaks.id,

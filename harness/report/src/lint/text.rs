@@ -17,7 +17,8 @@ impl fmt::Display for Gap {
 }
 
 impl Report {
-    /// The findings, what was not checked, a line for each of several applications, and the totals.
+    /// The lines of output: the findings, the things that were not checked, and the totals. If there are several
+    /// applications, each also gets a summary line before the totals.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for finding in &self.found {

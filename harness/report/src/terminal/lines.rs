@@ -49,7 +49,7 @@ pub fn essential(event: &Event) -> Option<String> {
     }
 }
 
-/// A check that failed, was inconclusive or gave a warning, on one line.
+/// Formats a check that failed, was inconclusive or gave a warning as one line. `None` for other checks.
 fn problem(result: &CheckResult) -> Option<String> {
     let in_full = || format!("expected that {}; seen: {}", result.check.title(), result.finding);
     let text = match result.outcome {
@@ -94,7 +94,8 @@ pub fn progress(event: &Event) -> Option<String> {
             Some(format!("waited {} for the deployment to become ready", span(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
-        // The next trial's line shows the progress of the search.
+        // A passed trial of a search prints nothing, because the line that starts the next trial already shows the
+        // progress.
         Event::TrialFinished { verdict: Verdict::Passed(_), .. } => None,
         Event::TrialFinished { scenario, verdict, took_ms } => {
             let why = error(verdict).map(|message| format!(": {message}")).unwrap_or_default();
@@ -151,7 +152,7 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
             Some(format!("[{scenario}] {}: {}: {}", word(result), result.check.title(), observed(header, result)))
         }
         Event::NetworkMatrix { scenario, matrix } => Some(format!("[{scenario}] {}", matrix::render(matrix))),
-        // Shown in the final table or in the HTML report.
+        // The other events appear only in the final table or in the HTML report.
         _ => None,
     }
 }
@@ -164,7 +165,8 @@ pub fn waiting(event: &Event) -> Option<String> {
     Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
-/// The scenario whose live line changes (`None` for the line of a stage), and the line's new text.
+/// How an event changes the live display: the scenario whose status line changes, and the line's new text. The scenario
+/// is `None` for the status line of the current stage.
 pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),
@@ -186,7 +188,8 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     }
 }
 
-/// The scenario whose live line this event removes (`None` for the line of a stage).
+/// The scenario whose status line this event removes from the live display. `Some(None)` means the status line of the
+/// current stage.
 pub fn ended(event: &Event) -> Option<Option<&str>> {
     match event {
         Event::ScenarioFinished { scenario, .. }

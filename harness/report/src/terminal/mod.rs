@@ -39,7 +39,7 @@ const FIRST_SILENCE_MS: u64 = 60_000;
 /// The upper limit of that interval. Some CI systems kill a job that has printed nothing for ten minutes.
 const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
 
-/// The longest line for a check that did not pass.
+/// The maximum length, in characters, of the line for a check that did not pass.
 const CHECK_WIDTH: usize = 480;
 
 /// Shows progress on standard error and the final table on standard output.
@@ -51,7 +51,7 @@ pub struct Terminal {
     live: Live,
     /// When the last line was printed, in milliseconds since 1970.
     last_line_ms: u64,
-    /// Milliseconds without output before the next waiting line.
+    /// How many milliseconds must pass without output before the next "waiting for" line is printed.
     silence_ms: u64,
     /// Messages that were already printed, and are not repeated. See [`Self::is_repeated`].
     printed_messages: BTreeSet<String>,
