@@ -191,7 +191,7 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
         let limit = amount(&container["resources"]["limits"]["cpu"])?;
         Some((limit, amount(&container["resources"]["requests"]["cpu"]).unwrap_or(limit)))
     };
-    let amounts: Vec<(f64, f64)> = workload.containers().map(limit_and_request).collect::<Option<_>>()?;
+    let amounts: Vec<(f64, f64)> = workload.containers_and_sidecars().map(limit_and_request).collect::<Option<_>>()?;
     let (limits, requests) = amounts.iter().fold((0.0, 0.0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
     let max_utilization = limits / requests * 100.0;
     let whole = |percent: f64| percent.round() as u64;

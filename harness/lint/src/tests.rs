@@ -231,6 +231,16 @@ fn an_autoscaler_waits_for_no_more_cpu_than_limits_allow() {
 }
 
 #[test]
+fn a_sidecar_without_a_cpu_limit_can_raise_utilization_above_the_target() {
+    let sidecar = "{name: proxy, image: proxy:1, restartPolicy: Always, resources: {requests: {cpu: 100m}}}";
+    let shop = SHOP
+        .replacen("target: {type: Utilization}", "target: {type: Utilization, averageUtilization: 95}", 1)
+        .replacen("{requests: {cpu: 100m}}", "{requests: {cpu: 100m}, limits: {cpu: 100m}}", 1)
+        .replacen("      containers:", &format!("      initContainers: [{sidecar}]\n      containers:"), 1);
+    assert_eq!(found(&shop), [""; 0]);
+}
+
+#[test]
 fn references_of_bare_pods_and_job_templates_are_checked() {
     let pod = |map: &str| {
         format!(
