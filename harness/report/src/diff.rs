@@ -14,7 +14,7 @@ use gauntlet_core::digest;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::terminal::printable;
-use gauntlet_core::words::number;
+use gauntlet_core::words::{number, plural};
 use gauntlet_core::{Metric, Verdict};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -116,7 +116,7 @@ fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) 
         }
     }
     if unchanged_count > 0 {
-        let _ = writeln!(text, "  {unchanged_count} results are the same");
+        let _ = writeln!(text, "  {} unchanged", plural(unchanged_count, "result"));
     }
 }
 
@@ -191,7 +191,7 @@ mod tests {
         let now_skipped = model([header(&["a", "b"]), finished("a", skipped, observations(Outcome::Passed))]);
         assert!(is_worse(&before, &now_skipped));
         let same = render(&before, &before);
-        assert!(same.contains("1 results are the same") && same.contains("verdict: passed\n"), "{same}");
+        assert!(same.contains("1 result unchanged") && same.contains("verdict: passed\n"), "{same}");
         assert!(!same.contains('\u{1b}'), "escape sequences are escaped");
     }
 
@@ -211,7 +211,7 @@ mod tests {
         let failed = Outcome::Failed;
         let text =
             render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-2", passed), ("r-0", passed)]));
-        assert!(text.contains("  2 results are the same\n") && !text.contains("not checked"), "{text}");
+        assert!(text.contains("  2 results unchanged\n") && !text.contains("not checked"), "{text}");
         let text = render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-0", failed)]));
         assert!(text.contains(": passed → failed: ") && text.contains(": passed → not checked\n"), "{text}");
     }

@@ -4,6 +4,7 @@ use crate::text::check::word;
 use crate::text::verdict::control;
 use gauntlet_core::checks::recheck::{Recheck, Row};
 use gauntlet_core::terminal::printable;
+use gauntlet_core::words::plural;
 use std::fmt::Write as _;
 
 /// Renders each rechecked scenario. With `lists_unchanged`, unchanged results are listed instead of only counted.
@@ -29,7 +30,7 @@ fn scenario(text: &mut String, recheck: &Recheck, lists_unchanged: bool) {
     }
     let same = recheck.rows.iter().filter(|row| !row.differs()).count();
     if same > 0 && !lists_unchanged {
-        let _ = writeln!(text, "  {same} results are the same");
+        let _ = writeln!(text, "  {} unchanged", plural(same, "result"));
     }
     if recheck.rows.is_empty() && recheck.controls.is_empty() {
         let _ = writeln!(text, "  no data was saved for a recheck");
@@ -84,7 +85,7 @@ mod tests {
         let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: \
                         passed → failed\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
-        assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 results are the same\n"), "{text}");
+        assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 result unchanged\n"), "{text}");
         assert!(!text.contains('\u{1b}'), "escape sequences are escaped");
     }
 

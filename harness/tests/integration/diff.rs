@@ -11,7 +11,7 @@ fn place() -> Place {
 
 fn a_run_compared_with_itself_is_the_same() {
     let ended = place().gauntlet(&["diff", "failed", "failed"]);
-    ended.assert_stdout(0, &["verdict: failed\n", "results are the same"]);
+    ended.assert_stdout(0, &["verdict: failed\n", " unchanged"]);
     assert!(!ended.stdout.contains("passed → failed"), "{}", ended.stdout);
 }
 
