@@ -85,8 +85,8 @@ impl<'a> PhaseRun<'a> {
         .await
     }
 
-    /// Waits for the workloads that the next phase needs. If this phase ends an Argo CD sync, then deletes the hooks
-    /// that Argo CD would delete after the sync.
+    /// Waits for the workloads that the next phase needs. After the last phase of an Argo CD sync, this function also
+    /// deletes the hooks that Argo CD would delete.
     pub async fn finish(&self, release: &Release) -> Result<(), StartupFailure> {
         let awaited = self.awaited(release);
         if !awaited.is_empty() {

@@ -107,7 +107,7 @@ pub trait Driver: Any + Send + Sync {
         tolerance::without_replicas(store)
     }
 
-    /// The durable consumer that the store's client uses, under a load that consumes messages.
+    /// The durable consumer with which the store's client reads messages, or `None` if the client consumes none.
     fn consumer(&self, _deployment: OverlayContract<'_>, _store: &Store) -> Option<DurableConsumer> {
         None
     }
@@ -160,7 +160,8 @@ pub fn bind(driver: impl Driver) -> StoreKind {
 /// The driver of a store.
 ///
 /// # Panics
-/// The contract was not read with the [section of the stores](crate::stores::SECTION), which is a bug.
+/// If the store has no driver. That is a bug: the contract's parser must be given [`crate::stores::SECTION`], which
+/// attaches a driver to each store.
 pub fn for_store(store: &Store) -> &dyn Driver {
     let driver = store.kind.driver.as_ref().and_then(|driver| driver.downcast_ref::<Box<dyn Driver>>());
     driver.expect("contracts are read with the section of the drivers").as_ref()

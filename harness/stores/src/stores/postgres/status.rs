@@ -22,7 +22,8 @@ const QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
 
 #[async_trait]
 impl Replicated for Postgres {
-    /// A store has a failover objective whenever a failover manager, such as Patroni, was seen in it.
+    /// PostgreSQL elects no primary by itself. A failover objective in the contract shows that a failover manager, such
+    /// as Patroni, does so.
     fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election {
         if deployment.failover(&store.name).is_some() { Election::ByManager } else { Election::None }
     }
