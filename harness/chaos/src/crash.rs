@@ -227,7 +227,7 @@ impl Disturbance for ContainerCrashed {
     }
 
     fn description(&self) -> String {
-        format!("kill {}/{} {} and keep it down", self.namespace, self.pod, self.container)
+        format!("crash the container {} in the pod {}/{}", self.container, self.namespace, self.pod)
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {

@@ -18,7 +18,7 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
     where
         Self: Sized;
 
-    /// What the fault does and to what, as in `kill shop/db-0 redis and keep it down`.
+    /// What the fault does and to what, as in `crash the container redis in the pod shop/db-0`.
     fn description(&self) -> String;
 
     /// Heals the fault. Idempotent, and safe if the fault was never injected.

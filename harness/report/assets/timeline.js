@@ -102,7 +102,7 @@ class Timeline {
 
   clientHead(client, group) {
     const errors = largest([group.failed, group.unknown]) > 0;
-    const head = element("div", { class: "client-head" }, element("strong", {}, "Client " + client.name));
+    const head = element("div", { class: "client-head" }, element("strong", {}, "Test client: " + client.name));
     if (client.groups.length > 1) {
       const choose = element("select", { "aria-label": "Which operations of " + client.name, onchange: (event) => { this.groups.set(client.name, +event.target.value); this.draw(); } });
       client.groups.forEach((one, n) => {

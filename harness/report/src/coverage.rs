@@ -6,7 +6,7 @@ use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub const COLUMNS: [&str; 5] = ["workload", "ran from", "clients sent", "data", "faults"];
+pub const COLUMNS: [&str; 5] = ["workload", "image", "requests", "data", "faults"];
 
 /// A row for each workload; none if no scenario has run on a cluster.
 pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
@@ -72,8 +72,8 @@ fn listed<'a>(words: impl Iterator<Item = &'a str>) -> String {
 
 fn program(program: Program) -> &'static str {
     match program {
-        Program::Real => "its image",
-        Program::Packaged => "host package",
+        Program::Real => "original",
+        Program::Packaged => "replaced",
         Program::Stub => "stub",
     }
 }
@@ -85,7 +85,7 @@ fn requests(sent: &BTreeSet<Requests>) -> &'static str {
         Some(Requests::Urls) => "reads",
         Some(Requests::Probes) => "health checks",
         Some(Requests::Connections) => "TCP only",
-        None => "nothing",
+        None => "none",
     }
 }
 
@@ -168,7 +168,7 @@ mod tests {
             [(Data::FilesOnly, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
         {
             let run = run_with([db("a", other, "kill-pods"), db("a", Data::Verified, "drain")]);
-            assert_eq!(rows(&run), [["db", "its image", "nothing", expected, "drain, kill"]]);
+            assert_eq!(rows(&run), [["db", "original", "none", expected, "drain, kill"]]);
         }
     }
 
@@ -186,8 +186,8 @@ mod tests {
         let faults = ["drain", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
         let busy = Coverage { faults: faults.map(str::to_owned).into(), ..db("a", Data::Verified, "") };
         let terminal = crate::table::render(&run_with([busy.clone(), busy]), std::path::Path::new("r"), false);
-        let first = "  db        its image  nothing       verified  drain, crash, kill, node-outage,";
-        assert!(terminal.contains(first) && terminal.contains(&format!("\n{:47}restart, network\n", "")), "{terminal}");
+        let first = "  db        original  none      verified  drain, crash, kill, node-outage,";
+        assert!(terminal.contains(first) && terminal.contains(&format!("\n{:42}restart, network\n", "")), "{terminal}");
     }
 
     #[test]

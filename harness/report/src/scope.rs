@@ -14,10 +14,10 @@ use std::collections::BTreeSet;
 pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
     let Some(header) = &run.header else { return vec![] };
     let on_cluster = |text: String| run.has_cluster().then_some(text);
-    let real = run
-        .contents
-        .as_ref()
-        .and_then(|contents| on_cluster(format!("{} of {}", contents.real_containers, contents.containers)));
+    let replaced = run.contents.as_ref().and_then(|contents| {
+        let count = contents.containers.saturating_sub(contents.real_containers);
+        on_cluster(format!("{count} of {}", plural(contents.containers, "container")))
+    });
     let all = [
         ("system", Some(header.system.clone())),
         ("overlay", Some(header.overlay.clone())),
@@ -25,7 +25,7 @@ pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
         ("commit", header.commit.as_ref().map(ToString::to_string)),
         ("Kubernetes", run.kubernetes.as_ref().map(|version| format!("{version}, {}", header.provider))),
         ("date", Some(date(run.started_ms))),
-        ("containers that ran their own image", real),
+        ("images replaced in", replaced),
         ("shard", header.part_of.as_ref().map(|whole| whole.shard.to_string())),
     ];
     all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
@@ -136,7 +136,7 @@ mod tests {
         run.kubernetes = Some("v1.34.3".to_owned());
         run.contents = Some(Contents { containers: 3, real_containers: 1, ..Contents::default() });
         assert_eq!(main_limit(&run).unwrap(), "packaged programs ran in 2 of 3 containers, in place of their images");
-        assert!(tested(&run).contains(&("containers that ran their own image", "1 of 3".to_owned())));
+        assert!(tested(&run).contains(&("images replaced in", "2 of 3 containers".to_owned())));
         run.contents = Some(Contents { containers: 3, real_containers: 3, ..Contents::default() });
         assert_eq!(main_limit(&run).unwrap(), "1 scenario ended as inconclusive");
         assert_eq!(applicable_count(&run), 3);

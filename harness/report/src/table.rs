@@ -157,7 +157,7 @@ fn workloads(run: &RunModel) -> String {
     if rows.is_empty() {
         return String::new();
     }
-    rows.insert(0, coverage::COLUMNS.map(str::to_owned));
+    rows.insert(0, coverage::COLUMNS.map(str::to_uppercase));
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
     let line = |row: &[String; 5]| {
         let [cells @ .., faults] = row;

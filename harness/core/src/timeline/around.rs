@@ -88,7 +88,7 @@ fn shortened(name: &str) -> String {
 pub(super) fn what(operation: &Operation) -> String {
     match operation {
         Operation::Write { key, wait: None, .. } => format!("write {}", shortened(key)),
-        Operation::Write { key, wait: Some(n), .. } => format!("write {}, wait for {n}", shortened(key)),
+        Operation::Write { key, wait: Some(n), .. } => format!("write {} (WAIT for replicas: {n})", shortened(key)),
         Operation::SetRegister { register, version } => format!("set {} to version {version}", shortened(register)),
         Operation::ReadRegister { register } => format!("read {}", shortened(register)),
         Operation::Transfer { from, to, amount } => format!("transfer {amount} from account {from} to {to}"),
@@ -103,7 +103,10 @@ pub(super) fn what(operation: &Operation) -> String {
         Operation::JobSubmit { name } => format!("submit job {}", shortened(name)),
         Operation::WriteRecord { value, .. } => format!("write {}", shortened(value)),
         Operation::ReadRecord { value } => format!("read {}", shortened(value)),
-        Operation::Shared { record, step } => format!("{}: {step}", shortened(record)),
+        Operation::Shared { record, step } => {
+            let words: Vec<String> = step.to_string().split(' ').map(shortened).collect();
+            format!("record {}: {}", shortened(record), words.join(" "))
+        }
         Operation::HttpProbe { target } => format!("GET {target}"),
         Operation::GrpcHealth { target } => format!("gRPC health check of {target}"),
         Operation::WebSocket { target } => format!("ping {target}"),
@@ -134,7 +137,9 @@ fn describe_reply(reply: &Reply) -> String {
         Reply::JobSubmit { job } => format!("job {}", shortened(job)),
         Reply::WriteRecord { id } => format!("record {}", shortened(id)),
         Reply::ReadRecord { found: Some(found) } => shortened(found),
-        Reply::Values { values } if !values.is_empty() => values.join(", "),
+        Reply::Values { values } if !values.is_empty() => {
+            values.iter().map(|value| shortened(value)).collect::<Vec<String>>().join(", ")
+        }
         Reply::Conflict => "a conflict".to_owned(),
         Reply::ReadRecord { found: None } | Reply::Values { .. } | Reply::Gone => "no such record".to_owned(),
         Reply::HttpProbe { status } => status.to_string(),

@@ -99,7 +99,9 @@ impl Axis {
 
     fn labels(&self) -> Vec<Mark> {
         let step_ms = step_ms(self.length_ms);
-        let offsets = (0..self.length_ms.div_ceil(step_ms)).map(|index| index * step_ms);
+        // A label in the last tenth of the axis would run into the heading of the next column.
+        let labelled_ms = self.length_ms - self.length_ms / 10;
+        let offsets = (0..labelled_ms.div_ceil(step_ms)).map(|index| index * step_ms);
         let text = |offset_ms: u64| if offset_ms == 0 { "0s".to_owned() } else { duration(offset_ms) };
         offsets.map(|offset_ms| self.moment(self.from_ms + offset_ms, text(offset_ms))).collect()
     }
@@ -122,6 +124,12 @@ mod tests {
         for (length_ms, seconds) in [(1, 1), (6_000, 1), (6_001, 2), (186_000, 60), (8 * 3_600_000, 7200)] {
             assert_eq!(step_ms(length_ms), seconds * 1000, "{length_ms}");
         }
+    }
+
+    #[test]
+    fn no_label_is_at_the_very_end_of_the_axis() {
+        let last = |length_ms| Axis { from_ms: 0, length_ms }.labels().pop().unwrap().text;
+        assert_eq!([last(15_400), last(18_000)], ["10s", "15s"]);
     }
 
     #[test]

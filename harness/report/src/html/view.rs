@@ -28,7 +28,7 @@ use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
 /// What each of [`coverage::COLUMNS`] shows.
 const COLUMN_HINTS: [&str; coverage::COLUMNS.len()] = [
     "",
-    "its own image, or what replaced it",
+    "whether the original ran, or a packaged program or a stub replaced it",
     "what the test clients sent to it",
     "whether it kept what was written",
     "what Gauntlet did to it",

@@ -84,7 +84,7 @@ fn view_reports_links_and_writable_slots() {
     cluster.kill(primary);
     let view = AGENT.json(&["store", "redis", "cluster-view"], &cluster.env());
     assert!(view["writable_slots"].as_u64().unwrap() < 16_384, "{view:#}");
-    assert!(view["nodes"][primary]["error"].as_str().unwrap().contains("cannot be connected to"), "{view:#}");
+    assert!(view["nodes"][primary]["error"].as_str().unwrap().contains("cannot connect to"), "{view:#}");
 }
 
 fn data_loss_on_primary_is_detected() {

@@ -146,8 +146,8 @@ impl RedisSettings {
         // too.
         tokio::time::timeout(timeouts.connect, self.log_in(node, credentials, config))
             .await
-            .map_err(|_| anyhow!("{node} cannot be connected to within {:?}", timeouts.connect))?
-            .with_context(|| format!("{node} cannot be connected to"))
+            .map_err(|_| anyhow!("cannot connect to {node} within {:?}", timeouts.connect))?
+            .with_context(|| format!("cannot connect to {node}"))
     }
 
     async fn log_in(

@@ -25,7 +25,7 @@ fn a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller() 
 }
 
 fn other_stores_are_used_with_generated_certificates_or_the_credentials_of_a_contract() {
-    let says = ["TLS with events", "TLS with ledger", "TLS with locks", "TLS with users", "locked host package writes"];
+    let says = ["TLS with events", "TLS with ledger", "TLS with locks", "TLS with users", "locked replaced writes"];
     assert_ends("others", 0, &says);
 }
 

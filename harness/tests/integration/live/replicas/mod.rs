@@ -117,7 +117,7 @@ fn independent_mariadb_servers_behind_one_service_fail() {
 
 fn a_client_writes_through_a_connection_pooler() {
     live_test::require_root();
-    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler host package writes"]);
+    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler replaced writes"]);
 }
 
 /// A TCP proxy named `front` that listens on `port` and forwards each connection to the address `target`.
@@ -147,7 +147,7 @@ fn a_client_publishes_through_a_proxy_of_jetstream() {
 fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
     live_test::require_root();
     let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus:4222"));
-    assert_ends(&manifests, "--only nats.peer-loss", 0, &["front host package writes"]);
+    assert_ends(&manifests, "--only nats.peer-loss", 0, &["front replaced writes"]);
 }
 
 fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
