@@ -62,9 +62,24 @@ struct Ports {
 /// A rule's ports for one destination.
 #[derive(Default)]
 struct RulePorts {
-    ports: Ports,
+    /// The protocols that the rule allows on each port number.
+    protocols: BTreeMap<u16, BTreeSet<&'static str>>,
     /// Descriptions of the ports that cannot be written as a list of numbers, such as port ranges.
     unclear: Vec<String>,
+}
+
+impl RulePorts {
+    /// Groups the port numbers by their protocols, because a row allows each of its protocols on each of its ports.
+    fn grouped(&self) -> Vec<Ports> {
+        if self.protocols.is_empty() && self.unclear.is_empty() {
+            return vec![Ports::default()];
+        }
+        let mut groups: BTreeMap<&BTreeSet<&'static str>, BTreeSet<u16>> = BTreeMap::new();
+        for (number, protocols) in &self.protocols {
+            groups.entry(protocols).or_default().insert(*number);
+        }
+        groups.into_iter().map(|(protocols, numbers)| Ports { numbers, protocols: protocols.clone() }).collect()
+    }
 }
 
 /// A rule of a policy and the workloads that it applies to.
@@ -156,8 +171,8 @@ impl Proposed {
                 let all_ports = Ports::default();
                 self.row(rule, (&from, &[party.name()]), &all_ports, Some(&why));
             }
-            if rule_ports.unclear.is_empty() || !rule_ports.ports.numbers.is_empty() {
-                by_ports.entry(rule_ports.ports).or_default().push(party.name());
+            for ports in rule_ports.grouped() {
+                by_ports.entry(ports).or_default().push(party.name());
             }
         }
         for (ports, to) in by_ports.into_iter().flat_map(|(ports, to)| split_off_metadata(&ports, to)) {
@@ -210,8 +225,10 @@ impl Proposed {
             let parties::MatchedPorts { numbers, is_complete: is_clear } = to.ports(manifests, port);
             let what = || format!("port {} of {}", flow(port), to.name());
             if !numbers.is_empty() {
-                rule_ports.ports.numbers.extend(numbers);
-                rule_ports.ports.protocols.insert(if port["protocol"] == "UDP" { "udp" } else { "tcp" });
+                let protocol = if port["protocol"] == "UDP" { "udp" } else { "tcp" };
+                for number in numbers {
+                    rule_ports.protocols.entry(number).or_default().insert(protocol);
+                }
             } else if is_clear {
                 let note = (rule.policy.origin(), what());
                 self.not_understood.extend((!self.not_understood.contains(&note)).then_some(note));
@@ -221,7 +238,7 @@ impl Proposed {
             }
         }
         let has_any_port =
-            listed_ports.is_empty() || !rule_ports.ports.numbers.is_empty() || !rule_ports.unclear.is_empty();
+            listed_ports.is_empty() || !rule_ports.protocols.is_empty() || !rule_ports.unclear.is_empty();
         has_any_port.then_some(rule_ports)
     }
 

@@ -32,6 +32,16 @@ fn policy(spec: &str) -> String {
 }
 
 #[test]
+fn a_port_does_not_get_the_protocol_of_another_port_of_its_rule() {
+    let ports = "[{port: 53, protocol: UDP}, {port: 53}, {port: 123, protocol: UDP}, {port: 443}]";
+    let rule = format!("{{to: [{{ipBlock: {{cidr: 0.0.0.0/0}}}}], ports: {ports}}}");
+    let (text, _) = proposed(&(deployment("web", "") + &policy(&format!("egress: [{rule}]"))));
+    for row in ["ports: [53], protocols: [tcp, udp],", "ports: [123], protocols: [udp],", "ports: [443], unconfirmed"] {
+        assert!(text.contains(row), "{row}\nis not in\n{text}");
+    }
+}
+
+#[test]
 fn peer_names_are_unique_and_valid_pod_names() {
     let from = |labels: &str| {
         format!("{{namespaceSelector: {{matchLabels: {{name: ext}}}}, podSelector: {{matchLabels: {{{labels}}}}}}}")
