@@ -185,8 +185,8 @@ fn promises(run: &RunModel) -> String {
             let why = text::promise::why(&promise.result).map_or(String::new(), |why| format!(": {why}"));
             let word = text::promise::word(&promise.result);
             let promised = promise.promised;
-            let line = format!("  {word:16}  {} ({}){why}", promised.says, promised.id);
-            let _ = writeln!(text, "{}", printable(&line).replace('\n', " "));
+            let line = format!("{word:16}  {} ({}){why}", promised.says, promised.id);
+            text += &wrap::hanging(&printable(&line).replace('\n', " "), 2, 20);
         }
     }
     text
