@@ -102,7 +102,8 @@ impl LostPodsAvoided {
     pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
         let group = Some(OperationGroup::Service(self.check.subject_name().to_owned()));
         let is_selected = |attempt: &&Attempt| attempt.group == group && self.window.contains(attempt.invoked.wall_us);
-        let attempts = of_worst_worker(history?.attempts.iter().filter(is_selected));
+        let of_all_workers: Vec<&Attempt> = history?.attempts.iter().filter(is_selected).collect();
+        let attempts = of_worst_worker(of_all_workers.iter().copied());
         let of = attempts.len() as u64;
         let failed = attempts.iter().filter(|attempt| !attempt.is_ok()).count() as u64;
         let is_too_much = is_too_much(failed, of)?;
@@ -111,7 +112,7 @@ impl LostPodsAvoided {
         let median_failure = attempts.iter().filter(|attempt| !attempt.is_ok()).nth(failed as usize / 2);
         let median_failure_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
-        Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
+        Some(match why_late(of_all_workers, self.rate).filter(|_| is_too_much) {
             Some(slowness) => self.check.inconclusive(slowness),
             None if is_too_much => self.check.failed(finding.example(example)).at(median_failure_us / 1000),
             None => self.check.passed(finding),
@@ -159,6 +160,8 @@ fn spread_endpoints(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapsh
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::{Operation, Outcome};
     use serde_json::json;
     use std::sync::Arc;
 
@@ -173,6 +176,32 @@ mod tests {
             (0, 0, None),
         ] {
             assert_eq!(is_too_much(failed, of), expected, "{failed} of {of}");
+        }
+    }
+
+    #[test]
+    fn timeouts_are_blamed_on_the_machine_only_if_all_workers_together_fell_behind() {
+        for (every_us, expected) in
+            [(51_000, gauntlet_core::Outcome::Failed), (300_000, gauntlet_core::Outcome::Inconclusive)]
+        {
+            let request = |index: u64| {
+                let begin_us = index * every_us;
+                let outcome = if index.is_multiple_of(6) { Outcome::Unknown } else { Outcome::Ok };
+                let probe = Operation::HttpProbe { target: "http://web/".to_owned() };
+                Attempt {
+                    process: u32::from(index.is_multiple_of(2)),
+                    group: Some(OperationGroup::Service("web".to_owned())),
+                    ..testing::attempt(probe, begin_us, Some(begin_us + 3_000_000), outcome, None)
+                }
+            };
+            let history = History { attempts: (0..300).map(request).collect(), observations: vec![] };
+            let avoided = LostPodsAvoided {
+                check: Check::new("node.loss", "few-requests-fail", "serves").about(Subject::client("web")),
+                client: SERVICES.to_owned(),
+                window: TimeWindow { from_us: 0, to_us: u64::MAX },
+                rate: None,
+            };
+            assert_eq!(avoided.check(Some(&history)).unwrap().outcome, expected, "{every_us}");
         }
     }
 
