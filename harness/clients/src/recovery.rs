@@ -93,12 +93,13 @@ impl<'a> Fleet<'a> {
     /// Waits until the application serves requests, or has been down for so long that the check of its availability
     /// will fail. Call this while one member of a store is down and the others are serving. An application that works
     /// only with that member recovers as soon as the member returns, so healing the fault earlier would hide the
-    /// defect.
+    /// defect. The store's proxies count as part of the application.
     pub async fn await_application(&self) {
         let store_endpoints = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
         let ignored: Vec<OperationGroup> =
             store_endpoints.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
-        let clients = self.clients().into_iter().filter(|client| client.store().is_none());
+        let is_caller = |client: &Client<'_>| client.store().is_none() || matches!(client, Client::Proxied(..));
+        let clients = self.clients().into_iter().filter(is_caller);
         let waits: Vec<_> = clients
             .map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + EXTRA_WATCH_TIME, &ignored))
             .collect();

@@ -64,7 +64,7 @@ impl Part<'_> {
                 ),
                 // This store keeps no data (for example, NATS without JetStream). It may drop messages during a fault,
                 // so it gets no demand.
-                Client::Store(store) | Client::Proxied(store, _) if !has_data(store) => {}
+                Client::Store(store) if !has_data(store) => {}
                 Client::Store(_) | Client::Pinned(..) | Client::Proxied(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
                 }
@@ -122,11 +122,14 @@ impl Part<'_> {
     }
 
     fn for_store(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
-        let is_pinned = matches!(client, Client::Pinned(..));
-        let tolerable = if is_pinned { Tolerable::LossOfMember } else { Tolerable::Failover };
+        let (tolerable, proxy) = match client {
+            Client::Pinned(..) => (Tolerable::LossOfMember, None),
+            // A proxy has to follow a failover like any application that calls the store.
+            Client::Proxied(_, proxy) => (Tolerable::Downtime, Some(proxy.service.clone())),
+            _ => (Tolerable::Failover, None),
+        };
         let default_demand =
             self.default_demand(ctx, client.name(), &promise_to_recover(ctx.overlay_contract(), client), tolerable);
-        let proxy = if let Client::Proxied(_, proxy) = client { Some(proxy.service.clone()) } else { None };
         Demand { servers: servers::behind_client(ctx, client), proxy, ..default_demand }
     }
 

@@ -53,7 +53,8 @@ pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
 }
 
 /// Adds the roles of a store's workloads, and of its failover managers if those run in workloads of their own, as Redis
-/// Sentinels may. Such managers keep working while a majority of their pods is left.
+/// Sentinels may. Such managers keep working while a majority of their pods is left. The store's proxies call all of
+/// these workloads.
 fn add_store(roles: &mut BTreeMap<String, Role>, contract: OverlayContract<'_>, store: &Store) {
     let replicas = driver::for_store(store).tolerance(contract, store).replicas;
     let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
@@ -65,6 +66,9 @@ fn add_store(roles: &mut BTreeMap<String, Role>, contract: OverlayContract<'_>, 
         let role = roles.entry(key_of(contract, workload)).or_default();
         role.failover = Some(failover);
         role.members = members_of(contract, store);
+    }
+    for proxy in &store.proxies {
+        roles.entry(key_of(contract, &proxy.workload)).or_default().calls.extend(of_store(contract, store));
     }
 }
 
@@ -160,8 +164,10 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
 /// Returns the workloads that answer a client which writes data. For a store, these include a connection pooler or
 /// Sentinels in front of it.
 pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
-    if let Client::Own(user_client) = client {
-        return [key_of(ctx.overlay_contract(), &user_client.workload)].into();
+    match client {
+        Client::Own(user_client) => return [key_of(ctx.overlay_contract(), &user_client.workload)].into(),
+        Client::Proxied(_, proxy) => return [key_of(ctx.overlay_contract(), &proxy.workload)].into(),
+        _ => {}
     }
     let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
         (Some(endpoint), _) => behind_endpoint(ctx, endpoint),

@@ -84,6 +84,10 @@ impl Judgement {
             if store.model == Model::Deliveries {
                 continue;
             }
+            // Nor do the failures of a client that goes through a proxy, since the proxy may be at fault.
+            if self.demands.iter().any(|demand| demand.client == writer.client && demand.proxy.is_some()) {
+                continue;
+            }
             // `false`: look at the client as a whole, and not at each of its workers.
             let gaps =
                 availability::outages(history, since_first_fault, false, |_| true).into_iter().map(|(_, gap)| gap);

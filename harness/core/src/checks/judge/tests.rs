@@ -345,6 +345,19 @@ fn an_applications_outage_is_tolerated_for_as_long_as_its_store_does_not_serve_a
 }
 
 #[test]
+fn the_outage_of_a_proxy_is_not_taken_for_an_outage_of_its_store() {
+    let mut judgement = judgement("api", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
+    judgement.demands[0].proxy = Some("api".to_owned());
+    judgement.writers.push(writer(Model::Writes, replicated(None, None)));
+    for (failed, expected) in [(100..125, PASSED), (100..150, FAILED)] {
+        let history = history(failed.clone(), 0..0);
+        let results = judgement.check(|_| Some(&history));
+        let outcome = results.iter().find(|result| result.check.is(UNAVAILABILITY)).map(|result| result.outcome);
+        assert_eq!(outcome, expected, "{failed:?}");
+    }
+}
+
+#[test]
 fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
     let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
     judgement.demands[0].failed_percent = None;

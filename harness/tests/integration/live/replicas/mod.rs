@@ -150,6 +150,12 @@ fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
     assert_ends(&manifests, "--only nats.peer-loss", 0, &["front replaced writes"]);
 }
 
+fn a_proxy_that_knows_only_one_member_fails() {
+    live_test::require_root();
+    let manifests = format!("{}{}", include_str!("sentinel.yaml"), proxy(6379, "queue-0.queue:6379"));
+    assert_ends(&manifests, "--only redis.failover", 1, &["front did not serve its clients"]);
+}
+
 fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
     live_test::require_root();
     let manifests = format!("{VALKEY}{}", proxy(6379, "cart:6379"));
@@ -188,6 +194,8 @@ pub fn tests() -> Vec<live_test::Test> {
         independent_mariadb_servers_behind_one_service_fail,
         #[slow]
         a_client_writes_through_a_connection_pooler,
+        #[slow]
+        a_proxy_that_knows_only_one_member_fails,
         #[slow]
         a_client_writes_through_a_proxy_of_etcd,
         #[slow]
