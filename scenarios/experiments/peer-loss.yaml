@@ -1,8 +1,13 @@
 name: peer-loss
 description: >-
-  Each server of a broker that stores nothing is killed in turn and kept down. Messages may be lost meanwhile.
-  Once it has returned, each server passes messages on to each other one again.
+  Each server of a broker that stores nothing is killed in turn and kept down. Messages may be lost meanwhile,
+  but the application switches to another server.
+  Once the server has returned, each server passes messages on to each other one again.
 forEach: {store: {has: [routes]}}
 steps:
   - faults:
-      - {crash: {each: $store}, for: 5s}
+      - crash: {each: $store}
+    meanwhile:
+      - wait: 5s
+    checks:
+      - served-again

@@ -187,6 +187,7 @@ impl StepCheck {
             Self::ServedAgain | Self::NothingAcknowledged | Self::MajorityServed if loss.is_partition() => {
                 (&[Feature::Streams], &[FromPeers, FromClients])
             }
+            Self::ServedAgain if loss == Member => (&[Feature::Failover, Feature::Voters, Feature::Routes], &[Member]),
             Self::ServedAgain => (&[Feature::Failover, Feature::Voters], &[Member, Freeze, Quorum, Replacement]),
             Self::OnePrimary => (&[Feature::Failover], &[Member, FromPeers, Freeze]),
             Self::PrimaryReturns => (&[Feature::FixedPrimary], &[Replacement]),

@@ -63,7 +63,10 @@ impl<'a> StoreChecks<'a> {
         let is_judged = turn.has(StepCheck::NothingAcknowledged) || turn.has(StepCheck::MajorityServed);
         match turn.targets.loss {
             Loss::Member | Loss::Freeze if turn.has(StepCheck::ServedAgain) && !turn.lacks_successor => {
-                fleet.await_writers(MIN_SUCCESSES, wait_limit).await?;
+                // The client of a broker without storage uses every server, so it cannot recover before the healing.
+                if driver::has_data(self.members.store) {
+                    fleet.await_writers(MIN_SUCCESSES, wait_limit).await?;
+                }
                 fleet.await_application().await;
             }
             Loss::FromClients => {
@@ -175,6 +178,8 @@ impl<'a> StoreChecks<'a> {
                     Some(vec![OperationGroup::Consumer(histories.stream.clone())]),
                 ),
             ],
+            // Messages may be lost while a server is down. The judge checks the application and the proxies.
+            Model::Deliveries => vec![],
             _ if shards.is_some() => {
                 vec![(check.named(SHARD_SERVED).about(Subject::pod(turn.targets.victims.join(", "))), shards)]
             }
