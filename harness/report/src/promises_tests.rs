@@ -65,7 +65,7 @@ fn the_headline_counts_expected_failures() {
     let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "This run checked the only promise of the contract; 1 of them failed as expected"
+        "This run checked 1 of 1 promise of the contract; 1 of them failed as expected"
     );
 }
 

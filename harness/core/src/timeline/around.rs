@@ -105,7 +105,7 @@ pub(super) fn what(operation: &Operation) -> String {
         Operation::ReadRecord { value } => format!("read {}", shortened(value)),
         Operation::Shared { record, step } => {
             let words: Vec<String> = step.to_string().split(' ').map(shortened).collect();
-            format!("record {}: {}", shortened(record), words.join(" "))
+            format!("{} (key: {})", words.join(" "), shortened(record))
         }
         Operation::HttpProbe { target } => format!("GET {target}"),
         Operation::GrpcHealth { target } => format!("gRPC health check of {target}"),

@@ -310,7 +310,7 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
                 gauntlet_histories::history::Outcome::Failed => "failed",
                 gauntlet_histories::history::Outcome::Unknown => "unknown",
             },
-            reply: operation.reply.clone().unwrap_or_default(),
+            reply: operation.reply.as_deref().map(text::quote::without_repeats).unwrap_or_default(),
             after,
         }
     });

@@ -120,7 +120,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     };
     let checked = match (judged, applicable_count) {
         (0, 0 | 1) => "no promise of the contract".to_owned(),
-        (1, 1) => "the only promise of the contract".to_owned(),
+        (1, 1) => "1 of 1 promise of the contract".to_owned(),
         (_, all) if judged == all => format!("all {all} promises of the contract"),
         (_, all) => format!("{judged} of the {all} promises of the contract"),
     };
