@@ -186,7 +186,7 @@ mod tests {
         let faults = ["drain", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
         let busy = Coverage { faults: faults.map(str::to_owned).into(), ..db("a", Data::Verified, "") };
         let terminal = crate::table::render(&run_with([busy.clone(), busy]), std::path::Path::new("r"), false);
-        let first = "  db        original  none      verified  drain, crash, kill, node-outage,";
+        let first = "  db        original  none      verified  crash, drain, kill, node-outage,";
         assert!(terminal.contains(first) && terminal.contains(&format!("\n{:42}restart, network\n", "")), "{terminal}");
     }
 

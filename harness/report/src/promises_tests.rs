@@ -217,6 +217,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
         crate::html::render(&run).unwrap(),
         crate::junit::render(&run, directory).unwrap(),
     ] {
+        let report = report.split_whitespace().collect::<Vec<&str>>().join(" ");
         assert!(report.contains("no entry of the contract refers to it") && report.contains("tokens"), "{report}");
     }
 }

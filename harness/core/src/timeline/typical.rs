@@ -55,7 +55,7 @@ mod tests {
             (&probe, &["status 502", "status 503", "status 503"], Some("GET http://web/: status 503")),
             (&read, &["GET /a1 timed out", "GET /b2 got 500", "GET /c3 got 500"], Some("GET /b2 got 500")),
             (&delete, &["DELETE /k got 500"], Some("DELETE /k got 500")),
-            (&delete, &["timed out"], Some("k: delete: timed out")),
+            (&delete, &["timed out"], Some("delete (key: k): timed out")),
         ] {
             let failed = attempt(op.clone(), 0, Some(1), Outcome::Failed, None);
             let with_error = |error: &&str| Attempt { error: Some((*error).into()), ..failed.clone() };
