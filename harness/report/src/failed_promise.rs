@@ -103,8 +103,9 @@ impl<'a> FailedPromise<'a> {
     /// are already in `already_printed` are omitted.
     fn brief_lines(&self, directory: &Path, already_printed: &[String]) -> Vec<String> {
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
-        let mut items = distinct(results.map(item));
         let mut explained = self.explained(directory);
+        let explanation = explained.join("\n");
+        let mut items = distinct(results.map(|result| item(result, &explanation)));
         explained
             .retain(|line| !already_printed.iter().flat_map(|earlier| earlier.lines()).any(|earlier| earlier == line));
         let label = if self.is_of_contract { "promise" } else { "check" };
@@ -153,8 +154,9 @@ pub fn seen(result: &CheckResult) -> String {
     format!("expected: {}; seen: {}", result.check.title(), result.finding)
 }
 
-/// Formats a failed check as a list item: its summary, then the lines of its finding that do not repeat the summary.
-fn item(result: &CheckResult) -> String {
+/// Formats a failed check as a list item: its summary, then the lines of its finding that repeat neither the summary
+/// nor the `explanation` that follows the item.
+fn item(result: &CheckResult, explanation: &str) -> String {
     let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
     let finding = result.finding.to_string();
     // The summary of a startup failure already has the finding's first line (the cause) and the end of the log, so
@@ -162,13 +164,22 @@ fn item(result: &CheckResult) -> String {
     let not_started = result.finding.read::<NotStarted>().filter(|failure| failure.summary(&result.check) == sentence);
     let is_quoted = |line: &str| not_started.is_some() && sentence.contains(line.trim());
     let lines = finding.lines().skip(usize::from(lists_examples(result) || not_started.is_some()));
-    let lines = lines.filter(|line| !is_quoted(line));
+    let lines =
+        lines.filter(|line| !is_quoted(line) && !is_stated_in(line, &sentence) && !is_stated_in(line, explanation));
     let new_lines: Vec<&str> = lines.skip_while(|line| is_repetition(line, &sentence)).collect();
     let pod = not_started.as_ref().and_then(pod_line).unwrap_or_default();
     match new_lines.is_empty() {
         true => format!("- {sentence}{pod}"),
         false => format!("- {sentence}{pod}\n  seen: {}", new_lines.join("\n    ").trim_start()),
     }
+}
+
+/// Whether `text` contains the message of `line`. A label before the message, such as `Liveness probe failed:`, is
+/// ignored. A short message never counts, since it could match by chance.
+fn is_stated_in(line: &str, text: &str) -> bool {
+    const MIN_CHARS: usize = 30;
+    let message = line.split_once(": ").map_or(line, |(_, message)| message).trim();
+    message.len() >= MIN_CHARS && text.contains(message)
 }
 
 /// The line of an item that names the pod and the container that did not start.
@@ -276,7 +287,7 @@ mod tests {
             (Some("web answered after 9 s"), "- web answered after 9 s\n  seen: after 9.1 s"),
             (None, "- expected: served in time; seen: after 9.1 s"),
         ] {
-            assert_eq!(item(&result("p", "served in time", summary)), expected);
+            assert_eq!(item(&result("p", "served in time", summary), ""), expected);
         }
     }
 
@@ -294,15 +305,24 @@ mod tests {
             "  pod: web-0, container main",
             "  seen: loading the settings",
         ];
-        assert_eq!(item(&check.failed(failure)), expected.join("\n"));
+        assert_eq!(item(&check.failed(failure), ""), expected.join("\n"));
+    }
+
+    #[test]
+    fn an_item_leaves_out_what_its_summary_or_its_cause_says() {
+        let killed = "the container web was killed by its liveness probe";
+        let refused = "dial tcp 10.0.0.1:80: connection refused";
+        let finding = Finding::quote(format!("it crashes\n{killed}\nLiveness probe failed: {refused}"));
+        let result = Check::new("a", "starts", "p").failed(finding.summarized(format!("web: {killed}")));
+        assert_eq!(item(&result, &format!("  cause: {refused}")), format!("- web: {killed}\n  seen: it crashes"));
     }
 
     #[test]
     fn examples_of_lost_writes_are_left_out_of_an_item_and_hints_are_not() {
         let losses = Finding { code: "losses".into(), ..Finding::quote("key a is missing") }.summarized("1 was lost");
         let check = Check::new("a", "kept", "p");
-        assert_eq!(item(&check.failed(losses.clone())), "- 1 was lost");
-        assert_eq!(item(&check.failed(losses.hint("add a PVC"))), "- 1 was lost\n  seen: hint: add a PVC");
+        assert_eq!(item(&check.failed(losses.clone()), ""), "- 1 was lost");
+        assert_eq!(item(&check.failed(losses.hint("add a PVC")), ""), "- 1 was lost\n  seen: hint: add a PVC");
     }
 
     #[test]

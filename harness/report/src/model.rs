@@ -279,8 +279,9 @@ impl RunModel {
                 header.stubs.iter().map(|(image, substitute)| format!("{image}: {substitute}")).collect();
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
-        let packaged =
-            self.resolved_images.iter().filter(|(_, resolved)| matches!(resolved, ResolvedImage::Packaged { .. }));
+        // `images` describes the other packaged programs.
+        let is_requested = |resolved: &ResolvedImage| matches!(resolved, ResolvedImage::Packaged { because: None, .. });
+        let packaged = self.resolved_images.iter().filter(|(_, resolved)| is_requested(resolved));
         let version = |(image, resolved): (&String, &ResolvedImage)| match resolved {
             ResolvedImage::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
             _ => image.clone(),
