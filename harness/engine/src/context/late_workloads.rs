@@ -125,8 +125,7 @@ impl ScenarioContext {
             let failed = job(event);
             let belongs_to_other_user =
                 self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
-            let is_from_cron_job =
-                applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
+            let is_from_cron_job = applied.iter().any(|manifest| is_scheduled_by(&failed, manifest));
             let has_completed_later =
                 events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
             if !(belongs_to_other_user
@@ -170,8 +169,39 @@ impl ScenarioContext {
     }
 }
 
+/// Whether `manifest` is the CronJob that created `job`. Kubernetes names such a Job after its CronJob and its
+/// scheduled time in minutes, for example `backup-29411520`.
+fn is_scheduled_by(job: &WorkloadRef, manifest: &Manifest) -> bool {
+    let Some((cron_job, minutes)) = job.name.rsplit_once('-') else { return false };
+    manifest.kind() == "CronJob"
+        && manifest.name() == cron_job
+        && manifest.stated_namespace().is_none_or(|namespace| namespace == job.namespace)
+        && minutes.parse::<u64>().is_ok()
+}
+
 fn is_young(pod: &Pod) -> bool {
     let mut starts =
         ready::statuses(pod).filter_map(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
     starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < MIN_AGE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_job_does_not_belong_to_a_cron_job_that_only_has_a_similar_name() {
+        let cron_job = json!({"kind": "CronJob", "metadata": {"name": "backup", "namespace": "shop"}});
+        let manifests = Manifest::rendered(&[cron_job]);
+        for (namespace, name, expected) in [
+            ("shop", "backup-29411520", true),
+            ("shop", "backup-setup", false),
+            ("shop", "backups-29411520", false),
+            ("blog", "backup-29411520", false),
+        ] {
+            let job = WorkloadRef::new("Job", namespace, name);
+            assert_eq!(is_scheduled_by(&job, &manifests[0]), expected, "{namespace}/{name}");
+        }
+    }
 }
