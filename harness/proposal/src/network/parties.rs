@@ -28,8 +28,11 @@ impl Party<'_, '_> {
         }
     }
 
-    /// The party's ports that match a rule's port.
+    /// The party's ports that match a rule's port. None match an SCTP port, because Gauntlet probes only TCP and UDP.
     pub fn ports(&self, manifests: &Manifests<'_>, port: &Value) -> MatchedPorts {
+        if port["protocol"] == "SCTP" {
+            return MatchedPorts { numbers: BTreeSet::new(), is_complete: true };
+        }
         let first = port["port"].as_u64().and_then(|number| u16::try_from(number).ok());
         let last = port["endPort"].as_u64().and_then(|number| u16::try_from(number).ok());
         match (self, last) {

@@ -42,6 +42,14 @@ fn a_port_does_not_get_the_protocol_of_another_port_of_its_rule() {
 }
 
 #[test]
+fn an_sctp_port_is_reported_and_not_proposed_as_tcp() {
+    let rule = "{to: [{ipBlock: {cidr: 0.0.0.0/0}}], ports: [{port: 38412, protocol: SCTP}, {port: 443}]}";
+    let (text, _) = proposed(&(deployment("web", "") + &policy(&format!("egress: [{rule}]"))));
+    assert!(text.contains("ports: [443], unconfirmed"), "{text}");
+    assert!(text.lines().any(|line| line.contains("add a row if needed") && line.contains("SCTP")), "{text}");
+}
+
+#[test]
 fn peer_names_are_unique_and_valid_pod_names() {
     let from = |labels: &str| {
         format!("{{namespaceSelector: {{matchLabels: {{name: ext}}}}, podSelector: {{matchLabels: {{{labels}}}}}}}")
