@@ -61,10 +61,10 @@ impl<'a> Inputs<'a> {
         changes
     }
 
-    /// Whether both runs deployed the same thing. Their commits may differ only if both runs know their images.
-    /// Otherwise a commit could have changed something that was not recorded, such as the image behind a tag.
+    /// Whether both runs deployed the same thing. Their commits may differ only if both runs know their images and have
+    /// identical manifests. Otherwise a commit could have changed the image behind a tag, or the value of a Secret.
     pub fn is_same(&self, other: &Self) -> bool {
-        let may_ignore_commit = self.knows_images && other.knows_images;
+        let may_ignore_commit = self.knows_images && other.knows_images && self.overlay == other.overlay;
         // `deployed_changes` compares the digest of each object. If those digests were not recorded, compare the
         // digests of the whole overlays instead.
         let are_manifests_comparable = self.objects.is_some() || self.overlay == other.overlay;
@@ -98,4 +98,30 @@ fn changed_objects(old: &BTreeMap<String, String>, new: &BTreeMap<String, String
         changed.push(format!("and {more} more"));
     }
     (!changed.is_empty()).then(|| format!("manifests: {}", changed.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_secret_values_are_a_change_unless_the_same_commit_generated_them() {
+        let objects = BTreeMap::from([("Secret shop/db".to_owned(), "digest".to_owned())]);
+        let inputs = |commit: &str, overlay| Inputs {
+            commit: Some(commit.to_owned()),
+            objects: Some(&objects),
+            overlay: Some(overlay),
+            options: BTreeSet::new(),
+            knows_images: true,
+            others: BTreeMap::new(),
+        };
+        let first = inputs("first commit", "first password");
+        for (commit, overlay, expected) in [
+            ("second commit", "first password", true),
+            ("first commit", "second password", true),
+            ("second commit", "second password", false),
+        ] {
+            assert_eq!(first.is_same(&inputs(commit, overlay)), expected, "{commit}, {overlay}");
+        }
+    }
 }
