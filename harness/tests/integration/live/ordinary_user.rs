@@ -35,7 +35,8 @@ fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
     command.env("XDG_CACHE_HOME", user.home().join("cache"));
     let ended = ended(command.output().expect("the program starts"));
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    let left = leftovers_after(&state, "no-run", std::time::Duration::from_secs(10));
+    let run = ended.stderr.lines().find_map(|line| line.strip_prefix("run ")?.split(':').next());
+    let left = leftovers_after(&state, run.expect("a run prints its id first"), std::time::Duration::from_secs(10));
     assert!(left.is_empty(), "{left:?}");
     ended
 }
