@@ -62,10 +62,11 @@ pub fn innermost(error: &dyn StdError) -> String {
     error.to_string()
 }
 
-/// Whether the connection was refused.
+/// Whether the connection was refused. A Redis error is asked directly, since it hides the type of its I/O error.
 pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     causes.any(|cause| {
         cause.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+            || cause.downcast_ref().is_some_and(redis::RedisError::is_connection_refusal)
     })
 }
 

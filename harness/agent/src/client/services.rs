@@ -509,7 +509,7 @@ mod tests {
         for (at, schemes, within_ms, expected) in [
             (
                 closed_at,
-                &["http", "https", "h2c", "ws", "sse", "grpc", "grpcs", "tcp"][..],
+                &["http", "https", "h2c", "ws", "sse", "grpc", "grpcs", "tcp", "redis", "sentinel", "nats"][..],
                 PATIENT_MS,
                 Outcome::Refused,
             ),

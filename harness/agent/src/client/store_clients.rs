@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use async_nats::connection::State;
 use async_nats::{Client, ConnectErrorKind, ConnectOptions};
 use futures::StreamExt;
@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use uuid::Uuid;
 
 use super::config::ServiceConfig;
-use super::connection::{address_of, innermost, shortened};
+use super::connection::{address_of, shortened};
 
 /// TTL of the written keys, in seconds.
 const KEY_TTL_SECONDS: u64 = 60;
@@ -143,7 +143,7 @@ async fn connect_nats(address: &str) -> Result<Option<Client>> {
         {
             Ok(None)
         }
-        Err(error) => Err(anyhow!(innermost(&error))),
+        Err(error) => Err(shortened(&error)),
     }
 }
 
