@@ -28,13 +28,10 @@ fn plain_stores_respond_while_running() {
     redis.cli(&["CONFIG", "SET", "requirepass", "secret"]);
     client.await_ok(50, SOON);
     redis.process.kill();
-    wait_until("requests to fail", SOON, || {
+    // Requests that are under way when the server dies fail with a reset. Only later ones are refused.
+    wait_until("a connection is refused", SOON, || {
         let status = client.status();
-        if status["refused"].as_u64() > Some(0) || status["failed"].as_u64() > Some(0) {
-            Ok(())
-        } else {
-            Err(status.to_string())
-        }
+        if status["refused"].as_u64() > Some(0) { Ok(()) } else { Err(status.to_string()) }
     });
     let history = client.verified_history();
     let failed = |attempt: &&Attempt| !attempt.is_ok();
