@@ -220,7 +220,7 @@ impl ScenarioOutcome {
                 reasons.extend((!new_lines.is_empty()).then(|| new_lines.join("\n")));
             }
         }
-        reasons.extend(distinct(self.other_unready_workloads().chain(text::verdict::left_open(&self.observations))));
+        reasons.extend(distinct(self.inconclusive_checks().chain(text::verdict::left_open(&self.observations))));
         reasons
     }
 
@@ -233,7 +233,7 @@ impl ScenarioOutcome {
                 failed
                     .iter()
                     .flat_map(FailedPromise::lines)
-                    .chain(self.other_unready_workloads())
+                    .chain(self.inconclusive_checks())
                     .chain(unresolved)
                     .collect()
             }
@@ -249,14 +249,14 @@ impl ScenarioOutcome {
         found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()
     }
 
-    /// A line for each other workload that was still not ready when Gauntlet concluded that a workload cannot start.
-    fn other_unready_workloads(&self) -> impl Iterator<Item = String> {
-        let others = self
-            .observations
-            .checks
-            .iter()
-            .filter(|result| result.outcome == Outcome::Inconclusive && result.finding.is::<NotStarted>());
-        others.filter_map(summary).map(|why| format!("also not ready: {why}"))
+    /// A line for each inconclusive check. When one workload cannot start, the checks of the other workloads that are
+    /// not ready yet are inconclusive, and their lines say only that.
+    fn inconclusive_checks(&self) -> impl Iterator<Item = String> {
+        let inconclusive = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Inconclusive);
+        inconclusive.map(|result| match summary(result).filter(|_| result.finding.is::<NotStarted>()) {
+            Some(why) => format!("also not ready: {why}"),
+            None => text::verdict::inconclusive_check(result),
+        })
     }
 }
 
@@ -373,6 +373,16 @@ mod tests {
             reasons[2..],
             ["not completed: cannot start the node", "inconclusive, may have failed: steady: no pod"]
         );
+    }
+
+    #[test]
+    fn a_failure_is_followed_by_the_checks_that_were_inconclusive() {
+        let unread = Check::new("a", "kept", "q").inconclusive(Finding::quote("the store cannot be read"));
+        let run = run(vec![result("p", "served in time", None), unread]);
+        let outcome = &run.outcomes[0];
+        for reasons in [outcome.reasons(&run), outcome.brief_reasons(&run, Path::new("r"))] {
+            assert_eq!(reasons.last().unwrap(), "inconclusive: kept: the store cannot be read");
+        }
     }
 
     #[test]

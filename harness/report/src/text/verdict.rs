@@ -2,7 +2,7 @@
 
 use gauntlet_core::coverage;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
-use gauntlet_core::{Observations, Outcome, Verdict};
+use gauntlet_core::{CheckResult, Observations, Outcome, Verdict};
 
 /// Lists the reasons why a scenario did not pass, one sentence each. For an inconclusive scenario, errors and missing
 /// proofs (for example, that a fault took effect) come first, followed by the checks that may have failed.
@@ -31,6 +31,14 @@ pub fn left_open(observations: &Observations) -> Vec<String> {
     unproven.chain(in_doubt_lines).collect()
 }
 
+/// Says why a check is inconclusive.
+pub fn inconclusive_check(result: &CheckResult) -> String {
+    if coverage::is_untested(&result.check) {
+        return result.finding.to_string();
+    }
+    format!("inconclusive: {}: {}", result.check.title(), result.finding)
+}
+
 fn reason(reason: &Reason, observations: &Observations) -> String {
     match reason {
         Reason::Unproven { fault, claim } => {
@@ -45,11 +53,7 @@ fn reason(reason: &Reason, observations: &Observations) -> String {
                 .checks
                 .iter()
                 .find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
-            if let Some(untested) = result.filter(|_| coverage::is_untested(check)) {
-                return untested.finding.to_string();
-            }
-            let text = result.map_or_else(|| check.id.to_string(), |r| format!("{}: {}", r.check.title(), r.finding));
-            format!("inconclusive: {text}")
+            result.map_or_else(|| format!("inconclusive: {}", check.id), inconclusive_check)
         }
         Reason::NotRun { reason } => format!(
             "the scenario was selected by name, but did not run: {}\nhint: to skip such scenarios, use --allow-empty",
