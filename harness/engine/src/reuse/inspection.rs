@@ -14,8 +14,16 @@ use gauntlet_core::digest::hash_objects;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::resolved_image::ResolvedImage;
 use k8s_openapi::jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
+
+/// The annotations that change when a workload is restarted by Gauntlet or by `kubectl rollout restart`.
+const RESTART_ANNOTATIONS: [&str; 4] = [
+    "kube.kubernetes.io/restartedAt",
+    "kubectl.kubernetes.io/restartedAt",
+    "deployment.kubernetes.io/revision",
+    "deprecated.daemonset.template.generation",
+];
 
 /// # Errors
 /// The reason why a new cluster is needed.
@@ -63,11 +71,20 @@ pub async fn live_digests(access: &Access, contents: &Contents) -> Result<BTreeM
 /// The digest of an object, without the fields that controllers and restarts change.
 fn digest(mut object: Value) -> String {
     object["status"] = Value::Null;
-    object["metadata"] = object["metadata"]["labels"].take();
-    if let Some(Value::Object(metadata)) = object.pointer_mut("/spec/template/metadata") {
-        metadata.remove("annotations");
-    }
+    let labels = object["metadata"]["labels"].take();
+    let annotations = ["/metadata", "/spec/template/metadata"].map(|path| take_annotations(&mut object, path));
+    object["metadata"] = json!({"labels": labels, "annotations": annotations});
     hash_objects(&[object])
+}
+
+/// Removes the annotations from the metadata at `path`, and returns those that a restart does not change.
+fn take_annotations(object: &mut Value, path: &str) -> Map<String, Value> {
+    let metadata = object.pointer_mut(path).and_then(Value::as_object_mut);
+    let Some(Value::Object(mut annotations)) = metadata.and_then(|metadata| metadata.remove("annotations")) else {
+        return Map::new();
+    };
+    annotations.retain(|key, _| !RESTART_ANNOTATIONS.contains(&key.as_str()));
+    annotations
 }
 
 #[cfg(test)]
@@ -80,7 +97,10 @@ mod tests {
         for (pointer, value, is_same) in [
             ("/status", json!({"replicas": 1}), true),
             ("/metadata", json!({"generation": 2}), true),
-            ("/spec/template/metadata", json!({"annotations": {"restartedAt": "now"}}), true),
+            ("/spec/template/metadata", json!({"annotations": {"kube.kubernetes.io/restartedAt": "now"}}), true),
+            ("/metadata", json!({"annotations": {"deployment.kubernetes.io/revision": "2"}}), true),
+            ("/metadata", json!({"annotations": {"nginx.ingress.kubernetes.io/ssl-redirect": "false"}}), false),
+            ("/spec/template/metadata", json!({"annotations": {"sidecar.istio.io/inject": "false"}}), false),
             ("/spec/replicas", json!(3), false),
             ("", Value::Null, false),
         ] {
