@@ -5,6 +5,7 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::check::{lists_examples, summary};
 use gauntlet_core::cause::{Cause, Explanation};
+use gauntlet_core::coverage::is_untested;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
 use std::path::Path;
@@ -220,7 +221,7 @@ impl ScenarioOutcome {
                 reasons.extend((!new_lines.is_empty()).then(|| new_lines.join("\n")));
             }
         }
-        reasons.extend(distinct(self.inconclusive_checks().chain(text::verdict::left_open(&self.observations))));
+        reasons.extend(distinct(self.unresolved()));
         reasons
     }
 
@@ -229,13 +230,7 @@ impl ScenarioOutcome {
         let verdict_reasons = match self.verdict {
             Verdict::Failed => {
                 let failed = failed_promises(run, self);
-                let unresolved = text::verdict::left_open(&self.observations);
-                failed
-                    .iter()
-                    .flat_map(FailedPromise::lines)
-                    .chain(self.inconclusive_checks())
-                    .chain(unresolved)
-                    .collect()
+                failed.iter().flat_map(FailedPromise::lines).chain(self.unresolved()).collect()
             }
             _ => text::verdict::reasons(&self.verdict, &self.observations),
         };
@@ -249,14 +244,16 @@ impl ScenarioOutcome {
         found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()
     }
 
-    /// A line for each inconclusive check. When one workload cannot start, the checks of the other workloads that are
-    /// not ready yet are inconclusive, and their lines say only that.
-    fn inconclusive_checks(&self) -> impl Iterator<Item = String> {
-        let inconclusive = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Inconclusive);
-        inconclusive.map(|result| match summary(result).filter(|_| result.finding.is::<NotStarted>()) {
+    /// Lists what remains unclear in a failed scenario: its inconclusive checks, then its errors and missing proofs.
+    /// Checks that only report something as untested are left out, because the report lists them under "not tested".
+    pub(crate) fn unresolved(&self) -> impl Iterator<Item = String> {
+        let is_listed = |result: &&CheckResult| result.outcome == Outcome::Inconclusive && !is_untested(&result.check);
+        let line = |result: &CheckResult| match summary(result).filter(|_| result.finding.is::<NotStarted>()) {
             Some(why) => format!("also not ready: {why}"),
             None => text::verdict::inconclusive_check(result),
-        })
+        };
+        let checks = self.observations.checks.iter().filter(is_listed).map(line);
+        checks.chain(text::verdict::left_open(&self.observations))
     }
 }
 
@@ -264,6 +261,7 @@ impl ScenarioOutcome {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
+    use gauntlet_core::built_in_check::COMPLETE;
     use gauntlet_core::check::Moment;
     use gauntlet_core::checks::kinds::WORKLOAD_STARTS;
     use gauntlet_core::startup::StartupCause;
@@ -378,11 +376,14 @@ mod tests {
     #[test]
     fn a_failure_is_followed_by_the_checks_that_were_inconclusive() {
         let unread = Check::new("a", "kept", "q").inconclusive(Finding::quote("the store cannot be read"));
-        let run = run(vec![result("p", "served in time", None), unread]);
+        let untested = Check::new("a", "tested", COMPLETE.id).inconclusive(Finding::quote("web has no client"));
+        let run = run(vec![result("p", "served in time", None), unread, untested]);
         let outcome = &run.outcomes[0];
         for reasons in [outcome.reasons(&run), outcome.brief_reasons(&run, Path::new("r"))] {
             assert_eq!(reasons.last().unwrap(), "inconclusive: kept: the store cannot be read");
         }
+        let markdown = crate::markdown::render(&run);
+        assert!(markdown.contains("inconclusive: kept: the store cannot be read"), "{markdown}");
     }
 
     #[test]

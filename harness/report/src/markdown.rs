@@ -164,7 +164,7 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
         Verdict::Failed => {
             let lines =
                 |failed: &FailedPromise<'_>| failed.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
-            let unresolved = text::verdict::left_open(&outcome.observations).into_iter().map(|reason| escaped(&reason));
+            let unresolved = outcome.unresolved().map(|reason| escaped(&reason));
             failed_promise::failed_promises(run, outcome)
                 .iter()
                 .map(|failed| lines(failed).join("\n  <br>"))
