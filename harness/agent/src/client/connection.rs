@@ -62,7 +62,8 @@ pub fn innermost(error: &dyn StdError) -> String {
     error.to_string()
 }
 
-/// Whether the connection was refused. A Redis error is asked directly, since it hides the type of its I/O error.
+/// Whether the connection was refused. `RedisError` needs its own test, because its source cannot be downcast to
+/// `io::Error`.
 pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
     causes.any(|cause| {
         cause.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::ConnectionRefused)

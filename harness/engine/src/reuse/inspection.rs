@@ -68,7 +68,7 @@ pub async fn live_digests(access: &Access, contents: &Contents) -> Result<BTreeM
     Ok(digests)
 }
 
-/// The digest of an object, without the fields that controllers and restarts change.
+/// The digest of an object, without its status and without the metadata that the API server or a restart changes.
 fn digest(mut object: Value) -> String {
     object["status"] = Value::Null;
     let labels = object["metadata"]["labels"].take();
