@@ -155,10 +155,6 @@ jobs:
         shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - name: Install the Kyverno CLI, which mutants of policies need
-        run: |
-          conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
-          sudo install "$RUNNER_TEMP/kyverno/bin/kyverno" /usr/local/bin/
       - uses: ./.github/actions/run
         with:
           command: audit
@@ -228,17 +224,21 @@ jobs:
         system: [cordum]
         kubernetes: ["1.30", "1.31", "1.32", "1.33", "1.34", "1.35", "1.36", "1.37"]
         include:
-          - {system: gorax, kubernetes: "1.36"}
-          - {system: kosmos, kubernetes: "1.36"}
+          # `skip` names the tests that need an embedded cluster.
+          - {system: cordum, skip: ",migration,runbook"}
+          - {system: gorax, kubernetes: "1.36", skip: ",runbook"}
+          - {system: kosmos, kubernetes: "1.36", skip: ",storage"}
           - {system: kosmos-control-plane, kubernetes: "1.36"}
-          - {system: nexus, kubernetes: "1.36"}
+          - {system: nexus, kubernetes: "1.36", skip: ",troubleshooting"}
           - {system: volundr, kubernetes: "1.36"}
     uses: ./.github/workflows/qualify.yml
     with:
       gauntlet: ${{ github.repository }}
       gauntlet-ref: ${{ github.sha }}
       version: source
-      args: ${{ matrix.system }} --cluster kind ${{ inputs.args }}
+      args: >-
+        ${{ matrix.system }} --cluster kind ${{ inputs.args }}
+        --skip store.power-loss,dependency.slow,disk.full${{ matrix.skip }}
       kubernetes: '["${{ matrix.kubernetes }}"]'
       shards: 2
       artifact: gauntlet-${{ matrix.system }}-cluster

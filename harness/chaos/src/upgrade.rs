@@ -19,7 +19,6 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 findings! {
-    NoWorkloadChanged = "no-workload-changed" => "the release changes no workload";
     ReleaseApplied = "release-applied" => "the release was applied, and has changed no workload";
     RolloutFailed = "rollout-failed" => "the rollout started, and then failed";
 }
@@ -31,7 +30,6 @@ pub type RollOut = Box<dyn Fn() -> BoxFuture<'static, Result<bool, Error>> + Sen
 pub struct Upgrade {
     roll_out: RollOut,
     has_failed: bool,
-    must_change: bool,
     workloads: Vec<WorkloadRef>,
     /// The new or changed workloads, with their generations.
     changed: Vec<(WorkloadRef, i64)>,
@@ -39,13 +37,7 @@ pub struct Upgrade {
 
 impl Upgrade {
     pub fn new(roll_out: RollOut, workloads: Vec<WorkloadRef>) -> Self {
-        Self { roll_out, has_failed: false, must_change: true, workloads, changed: vec![] }
-    }
-
-    /// Counts the upgrade as effective once it is applied, even if it changes no workload.
-    #[must_use]
-    pub fn even_if_unchanged(self) -> Self {
-        Self { must_change: false, ..self }
+        Self { roll_out, has_failed: false, workloads, changed: vec![] }
     }
 
     /// Each workload's generation, if it has one. Read from the API, since the watch cache lags.
@@ -97,7 +89,6 @@ impl Fault for Upgrade {
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match self.changed[..] {
             _ if self.has_failed => return Proof::Shown(RolloutFailed.into()),
-            [] if self.must_change => return Proof::Missing(NoWorkloadChanged.into()),
             [] => return Proof::Shown(ReleaseApplied.into()),
             _ => {}
         }

@@ -1,6 +1,11 @@
 //! The system under test: its contract, its overlay and the rendered objects.
+//!
+//! - [`difference`]: what an upgrade changes
+
+pub mod difference;
 
 use crate::phases::{self, Input, Rules};
+use difference::Field;
 use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
@@ -66,6 +71,8 @@ pub struct System {
     pub earlier_charts: Vec<Arc<Package>>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
+    /// For a previous release: the fields that differ each time it is rendered, such as generated passwords.
+    pub random_fields: BTreeSet<Field>,
     /// The files that the manifests are rendered from. Patches come before the files that they patch.
     pub sources: Arc<[Source]>,
     pub commit: Option<Commit>,
@@ -101,6 +108,7 @@ impl System {
             left_out,
             absent_operators: Arc::default(),
             previous: None,
+            random_fields: BTreeSet::new(),
             sources: Arc::default(),
             commit: None,
             resolved_images: ResolvedImages::new(),

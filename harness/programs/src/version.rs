@@ -12,7 +12,7 @@ pub async fn reported(program: &Path) -> Option<String> {
         "busybox" => &["--help"],
         "helm" => &["version", "--short"],
         "kubectl" => &["version", "--client"],
-        "traefik" => &["version"],
+        "kyverno" | "traefik" => &["version"],
         _ => &["--version"],
     };
     let mut command = tokio::process::Command::new(program);

@@ -94,7 +94,7 @@ fn scenarios_without_result<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str
 }
 
 /// The name of a scenario without the suffixes for the Kubernetes version (`@1.35`) and the repetition (`#2`).
-fn base_name(name: &str) -> &str {
+pub(crate) fn base_name(name: &str) -> &str {
     name.split(['@', '#']).next().unwrap_or(name)
 }
 

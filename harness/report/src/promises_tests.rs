@@ -120,7 +120,7 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
         assert_eq!(
-            headline(&judge_all(&run)).unwrap().ends_with("; 1 of them had checks that did not run"),
+            headline(&judge_all(&run)).unwrap().ends_with("; 1 more had checks that did not run"),
             expected == partly
         );
     }

@@ -4,7 +4,7 @@ use crate::coverage;
 use crate::model::RunModel;
 use crate::promises;
 use chrono::DateTime;
-use gauntlet_core::verdict::SkipReason;
+use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::words::plural;
 use gauntlet_core::{Outcome, Verdict};
 use std::collections::BTreeSet;
@@ -49,6 +49,22 @@ fn skipped(run: &RunModel, predicate: impl Fn(&SkipReason) -> bool) -> usize {
         .count()
 }
 
+fn lacks_capability(reason: &SkipReason) -> bool {
+    matches!(reason, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. })
+}
+
+/// The scenarios that are inconclusive because the cluster lacks what they need.
+pub(crate) fn unsupported(run: &RunModel) -> BTreeSet<&str> {
+    let is_unsupported = |verdict: &Verdict| match verdict {
+        Verdict::Inconclusive { reasons } => {
+            matches!(&reasons[..], [Reason::NotRun { reason }] if lacks_capability(reason))
+        }
+        _ => false,
+    };
+    let outcomes = run.outcomes.iter().filter(|outcome| is_unsupported(&outcome.verdict));
+    outcomes.map(|outcome| promises::base_name(&outcome.scenario)).collect()
+}
+
 /// The most important limitation of the verdict. In order of priority: scenarios that did not run, programs that were
 /// replaced, and promises that were not checked.
 pub fn main_limit(run: &RunModel) -> Option<String> {
@@ -59,8 +75,7 @@ fn not_run(run: &RunModel) -> Option<String> {
     let not_run_sentence =
         |count: usize, why: &str| (count > 0).then(|| format!("{} did not run: {why}", plural(count, "scenario")));
     let shard = run.header.as_ref()?.part_of.as_ref().map(|whole| whole.shard);
-    let lacks_capability =
-        |reason: &SkipReason| matches!(reason, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. });
+    let unsupported_count = skipped(run, lacks_capability) + unsupported(run).len();
     run.interrupted
         .then(|| "the run was interrupted".to_owned())
         .or_else(|| not_run_sentence(run.unjudged().len(), "the run ended early"))
@@ -84,7 +99,7 @@ fn not_run(run: &RunModel) -> Option<String> {
         .or_else(|| {
             (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
         })
-        .or_else(|| not_run_sentence(skipped(run, lacks_capability), "this cluster does not support what they need"))
+        .or_else(|| not_run_sentence(unsupported_count, "this cluster does not support what they need"))
 }
 
 fn substituted(run: &RunModel) -> Option<String> {

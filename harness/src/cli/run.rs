@@ -50,6 +50,13 @@ pub struct RunArgs {
     #[arg(long, value_name = "DEPLOYMENT")]
     pub from: Option<String>,
 
+    /// Value for the chart of the previous release only (can be repeated)
+    ///
+    /// The previous release gets --values and --set too, except for the values that name the new build's image. Use
+    /// this option if its chart does not name its own image, as in `--from-set image.tag=1.4.2`.
+    #[arg(long, value_name = "KEY=VALUE", requires = "from", hide_short_help = true)]
+    pub from_set: Vec<String>,
+
     /// Run only scenarios whose name contains FILTER
     ///
     /// Separate several filters with commas.

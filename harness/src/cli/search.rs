@@ -8,11 +8,12 @@ use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 
 /// The ids of the options that only `run` has.
-const RUN_ONLY_OPTIONS: [&str; 13] = [
+const RUN_ONLY_OPTIONS: [&str; 14] = [
     "allow_empty",
     "exact",
     "fail_fast",
     "from",
+    "from_set",
     "keep",
     "list",
     "only",

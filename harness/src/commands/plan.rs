@@ -71,6 +71,12 @@ impl RunPlan {
         self.tests.iter().copied().filter(is_planned)
     }
 
+    /// The programs that the planned tests need on this machine.
+    pub fn programs_of_tests(&self) -> Vec<String> {
+        let Some(deployment) = self.system.overlay_contract() else { return vec![] };
+        self.planned_tests().flat_map(|test| test.programs(deployment)).collect()
+    }
+
     /// # Errors
     /// One of the user's tests would run a command on this machine, and `--allow-run` is not set. The tests of bundled
     /// systems need no such permission.

@@ -1,77 +1,137 @@
 //! Loads the previous release that `--from` names. It uses the stubs and prerequisites of the new release's contract,
 //! so that the two releases differ only in their manifests.
 
+use super::given_values::{Given, GivenValues};
 use super::revision::Checkout;
-use super::{ensure_renderer, inputs, is_found, overlay, overlays};
+use super::{ensure_renderer, inputs, is_found, new_build, overlay, overlays};
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
-use gauntlet_core::{Contract, Error, suggest};
+use gauntlet_core::{Contract, Error, Finding, findings, suggest};
 use gauntlet_engine::system::System;
+use gauntlet_engine::system::difference::{changed_fields, images_of};
 use serde_json::Value;
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Loads `from`, which is another overlay of the same contract, other manifests, another version of a chart, or a git
-/// revision.
-pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
-    let has_contract = system.contract.is_written();
-    let settings =
-        |version: Option<&str>| Settings { version: version.map(str::to_owned), ..arguments.chart.settings() };
-    if has_contract && system.contract.overlays.contains_key(from) {
-        overlays::renderable(system.at_overlay(from), arguments.no_install).await
-    } else if has_contract && is_found(from) {
-        load_with_contract(Path::new(from), None, system, arguments.no_install).await
-    } else if is_found(from) {
-        inputs::load(&[from.to_owned()], &settings(None), arguments).await
-    } else if arguments.deployments.iter().filter(|path| is_remote(Path::new(path))).count() == 1 {
-        inputs::load(&arguments.deployments, &settings(Some(from)), arguments).await
-    } else {
-        at_revision(from, system, arguments).await
-    }
+findings! {
+    ValuesWithheld { keys: Vec<String> } = "values-withheld"
+        => format!("the previous release keeps its own {}; --from-set gives it other values", keys.join(", "));
 }
 
-/// Loads the same inputs and values files from a git revision.
-async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
+/// Where the manifests of the previous release are.
+enum Source {
+    /// Another overlay of the same contract.
+    Overlay(String),
+    /// Manifests that take the place of the contract's overlay.
+    WithContract(PathBuf),
+    Inputs(Vec<String>),
+}
+
+/// Loads `from`, which is another overlay of the same contract, other manifests, another version of a chart, or a git
+/// revision. Also returns a remark on the values that were kept from it.
+pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<(System, Option<Finding>), Error> {
+    let has_contract = system.contract.is_written();
     let path = system.directory.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
+    if has_contract && system.contract.overlays.contains_key(from) {
+        let source = Source::Overlay(from.to_owned());
+        return with_own_build(&source, arguments.chart.settings(), |_| None, system, arguments).await;
+    }
+    let settings = if has_contract { overlays::settings(system)? } else { arguments.chart.settings() };
+    if is_found(from) {
+        let source = if has_contract { Source::WithContract(from.into()) } else { Source::Inputs(vec![from.into()]) };
+        let own_version = |file: &Path| counterpart(file, &path, Path::new(from));
+        return with_own_build(&source, Settings { version: None, ..settings }, own_version, system, arguments).await;
+    }
+    if arguments.deployments.iter().filter(|path| is_remote(Path::new(path))).count() == 1 {
+        let settings = Settings { version: Some(from.to_owned()), ..settings };
+        return with_own_build(&Source::Inputs(arguments.deployments.clone()), settings, |_| None, system, arguments)
+            .await;
+    }
     let checkout = Checkout::create(from, &path)?.map_err(|why| {
-        let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| system.contract.is_written());
+        let overlays = system.contract.overlays.keys().map(String::as_str).filter(|_| has_contract);
         let error = Error::input(format!("--from: `{from}` is not a directory, a file, an overlay or a git revision"));
         suggest::sentence(from, overlays).into_iter().fold(error, Error::hint).hint(why)
     })?;
     let old = checkout.version_of(&path)?;
-    let previous = if system.contract.is_written() {
-        load_with_contract(&old, Some(&checkout), system, arguments.no_install).await
+    let source = if has_contract {
+        Source::WithContract(old)
     } else {
         let inputs = arguments.deployments.iter().map(|input| checkout.version_or_current(Path::new(input)));
-        let inputs: Vec<String> = inputs.map(|input| input.display().to_string()).collect();
-        let values = arguments.chart.values.iter().map(|file| checkout.version_or_current(file)).collect();
-        inputs::load(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments).await
+        Source::Inputs(inputs.map(|input| input.display().to_string()).collect())
     };
-    let mut previous = previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))?;
+    let own_version = |file: &Path| checkout.version_of(file).ok();
+    let loaded = with_own_build(&source, settings, own_version, system, arguments).await;
+    let (mut previous, remark) =
+        loaded.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))?;
     // Loading may have recorded the repository's `HEAD`, which is the commit of the new release, not of this one.
     previous.commit = None;
-    Ok(previous)
+    Ok((previous, remark))
 }
 
-/// Returns the system with the manifests at `path` in place of its overlay. If `path` is a chart, it is rendered with
-/// the overlay's values files. With a `checkout`, these files are taken from that revision.
-async fn load_with_contract(
-    path: &Path,
-    checkout: Option<&Checkout>,
+/// For a file in the directory `new`, the file at the same place in the directory `old`, if that is another one.
+fn counterpart(file: &Path, new: &Path, old: &Path) -> Option<PathBuf> {
+    let file = file.canonicalize().ok()?;
+    let found = old.join(file.strip_prefix(new.canonicalize().ok()?).ok()?);
+    (found.canonicalize().ok()? != file).then_some(found)
+}
+
+/// Loads the previous release with the `settings` of the new one, except for the values that name the new build. A
+/// values file is replaced by its `own_version`, if the previous release has one.
+async fn with_own_build(
+    source: &Source,
+    mut settings: Settings,
+    own_version: impl Fn(&Path) -> Option<PathBuf>,
     system: &System,
-    no_install: bool,
-) -> Result<System, Error> {
-    ensure_renderer(path, no_install).await?;
-    let mut settings = if is_chart(path) { overlays::settings(system)? } else { Settings::default() };
-    if let Some(checkout) = checkout {
-        settings.values = settings.values.iter().map(|file| checkout.version_or_current(file)).collect();
+    arguments: &RunArgs,
+) -> Result<(System, Option<Finding>), Error> {
+    let own_files: Vec<Option<PathBuf>> = settings.values.iter().map(|file| own_version(file)).collect();
+    for (file, own) in settings.values.iter_mut().zip(&own_files) {
+        *file = own.clone().unwrap_or_else(|| file.clone());
     }
-    let read = overlays::read(system, path, &settings).await?;
-    let old: Vec<Value> = read.manifests.into_iter().map(|manifest| manifest.object).collect();
-    let mut previous = system.at_overlay(&system.overlay);
-    previous.contract = Arc::new(contract_before(&previous.contract, &old, &system.render().await?.objects));
-    Ok(previous.with_objects(old, read.by))
+    let values = GivenValues::read(settings);
+    let without = async |left_out: &[Given]| {
+        let mut settings = values.without(left_out);
+        settings.set.extend(arguments.from_set.iter().cloned());
+        Box::pin(read(source, settings, system, arguments)).await
+    };
+    let first = without(&[]).await?;
+    let objects = first.all_objects().await?;
+    if first.charts().is_empty() {
+        if !arguments.from_set.is_empty() {
+            return Err(Error::input("--from-set is for Helm charts, and the previous release is not one"));
+        }
+        return Ok((first, None));
+    }
+    let given = values.all(|file| own_files[file].is_none());
+    let images_without = async |left_out: &[Given]| Ok(images_of(&without(left_out).await?.all_objects().await?));
+    let withheld = new_build::values(&given, &images_of(&objects), images_without).await?;
+    let mut previous = if withheld.is_empty() { first } else { without(&withheld).await? };
+    let again = without(&withheld).await?.all_objects().await?;
+    previous.random_fields = changed_fields(&previous.all_objects().await?, &again);
+    let keys: BTreeSet<String> = withheld.into_iter().map(|value| value.key).collect();
+    Ok((previous, (!keys.is_empty()).then(|| ValuesWithheld { keys: keys.into_iter().collect() }.into())))
+}
+
+async fn read(source: &Source, settings: Settings, system: &System, arguments: &RunArgs) -> Result<System, Error> {
+    match source {
+        Source::Overlay(name) => {
+            let mut previous = system.at_overlay(name);
+            previous.chart_settings = settings;
+            overlays::renderable(previous, arguments.no_install).await
+        }
+        Source::Inputs(paths) => inputs::load(paths, &settings, arguments).await,
+        Source::WithContract(path) => {
+            ensure_renderer(path, arguments.no_install).await?;
+            let settings = if is_chart(path) { settings } else { Settings::default() };
+            let read = overlays::read(system, path, &settings).await?;
+            let old: Vec<Value> = read.manifests.into_iter().map(|manifest| manifest.object).collect();
+            let mut previous = system.at_overlay(&system.overlay);
+            previous.contract = Arc::new(contract_before(&previous.contract, &old, &system.render().await?.objects));
+            Ok(previous.with_objects(old, read.by))
+        }
+    }
 }
 
 /// The contract without the workloads that only the `new` manifests have.

@@ -45,6 +45,19 @@ pub async fn ensure(
     Ok(())
 }
 
+/// Fetches those of the programs that users' tests need which Gauntlet has a source for.
+///
+/// # Errors
+/// A source is slow or busy.
+pub async fn ensure_for_tests(programs: &[String], no_install: bool) -> Result<(), Error> {
+    for release in releases::tools() {
+        if programs.iter().any(|program| release.programs.contains(&program.as_str())) {
+            try_to_fetch(&release, "a test cannot run", no_install).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Returns the required programs that are missing, and that this user can neither install nor fetch. A program counts
 /// as required if [`ensure`] would require it with empty `real_images`.
 pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<&'static str> {

@@ -69,12 +69,13 @@ impl HostCommand<'_> {
     }
 }
 
-/// Returns Gauntlet's own `PATH`, extended by the directory of the `kubectl` that Gauntlet uses.
+/// Returns Gauntlet's own `PATH`, extended by the directories of the programs that Gauntlet has fetched.
 fn path() -> Result<OsString, Error> {
     let callers_path = std::env::var_os("PATH").unwrap_or_default();
-    let kubectl_directory = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));
-    std::env::join_paths(std::env::split_paths(&callers_path).chain(kubectl_directory))
-        .with_context(|| "cannot extend PATH")
+    let tools = gauntlet_programs::releases::tools();
+    let found = tools.iter().flat_map(|release| release.programs).filter_map(|name| gauntlet_programs::find(name));
+    let directories = found.filter_map(|program| program.parent().map(PathBuf::from));
+    std::env::join_paths(std::env::split_paths(&callers_path).chain(directories)).with_context(|| "cannot extend PATH")
 }
 
 async fn run_to_end(mut command: Command, within: Duration) -> std::io::Result<Ended> {

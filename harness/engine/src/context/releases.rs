@@ -5,6 +5,7 @@ use crate::diagnostics;
 use crate::phase_run::PhaseRun;
 use crate::release::{InProgress, Release};
 use crate::startup::{HelmRun, StartupFailure};
+use crate::system::difference::Difference;
 use crate::{phases, updates};
 use futures::FutureExt;
 use gauntlet_chaos::upgrade::Upgrade;
@@ -44,6 +45,11 @@ impl ScenarioContext {
         let next = self.next_release()?;
         self.upgraded.get_or_init(|| Arc::new(next.over(&self.release)));
         Ok(())
+    }
+
+    /// What the upgrade changes; `None` if the scenario does not start from a previous release.
+    pub fn difference_of_releases(&self) -> Option<Difference> {
+        Some(Difference::between(&self.release.system, &self.next_release().ok()?.system))
     }
 
     /// Creates the release's missing prerequisites.

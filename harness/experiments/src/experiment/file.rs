@@ -26,6 +26,13 @@ use gauntlet_stores::driver::replicated;
 findings! {
     NothingToUpgrade = "nothing-to-upgrade"
         => "the experiment has an `upgrade`, and --from names no previous release";
+    SameRelease = "same-release"
+        => "the release changes no workload and no other object, since nothing differs from the release of --from";
+    ReleasesDiffer { images: Vec<String>, objects: Vec<String> } = "releases-differ" => {
+        let images = if images.is_empty() { "no image differs".to_owned() } else { abridged(images) };
+        let objects = if objects.is_empty() { "nothing else".to_owned() } else { abridged(objects) };
+        format!("the upgrade: {images}; other changes: {objects}")
+    };
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
@@ -38,6 +45,13 @@ findings! {
         let why = lack.message.as_ref().map_or(String::new(), |why| format!(": {why}"));
         format!("the experiment needs `{}`, which this cluster lacks{why}", lack.capability)
     };
+}
+
+/// The first entries of a list that may be long.
+fn abridged(entries: &[String]) -> String {
+    const SHOWN: usize = 8;
+    let shown = entries[..entries.len().min(SHOWN)].join(", ");
+    if entries.len() > SHOWN { format!("{shown} and {} more", entries.len() - SHOWN) } else { shown }
 }
 
 /// One plan for each subject of the experiment. A store that the experiment selects gets a plan only if `accepts_store`
@@ -185,23 +199,31 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let mut needs = of_faults.chain(entry.needs.cluster.iter().copied());
     if let Some(capability) = needs.find(|capability| !capabilities.contains(capability)) {
         let message = ctx.cluster().missing_reason(capability);
-        ctx.inapplicable(FaultNotSupported { lack: MissingCapability { capability, message } });
+        ctx.cannot_run(&entry.promise, FaultNotSupported { lack: MissingCapability { capability, message } });
         return false;
     }
     if let Some(program) = entry.needs.programs.iter().find(|program| programs::find(program).is_none()) {
-        ctx.inapplicable(ProgramMissing { program: program.clone() });
+        ctx.cannot_run(&entry.promise, ProgramMissing { program: program.clone() });
         return false;
     }
     let mut stubs = ctx.overlay_contract().contract.images.iter().filter(|image| image.stub().is_some());
     if let Some(image) = stubs.find(|image| entry.needs.images.contains(&image.name.value)) {
-        ctx.inapplicable(ImageReplaced { image: image.name.value.clone() });
+        ctx.cannot_run(&entry.promise, ImageReplaced { image: image.name.value.clone() });
         return false;
     }
-    let lacks_release = entry.set_ups().any(|set_up| set_up == SetUp::PreviousRelease) && ctx.next_release().is_err();
-    if lacks_release {
-        ctx.inapplicable(NothingToUpgrade);
+    if !entry.set_ups().any(|set_up| set_up == SetUp::PreviousRelease) {
+        return true;
     }
-    !lacks_release
+    let Some(difference) = ctx.difference_of_releases() else {
+        ctx.inapplicable(NothingToUpgrade);
+        return false;
+    };
+    if difference.is_empty() {
+        ctx.cannot_run(&entry.promise, SameRelease);
+        return false;
+    }
+    ctx.remark(ReleasesDiffer { images: difference.images, objects: difference.objects });
+    true
 }
 
 /// One client for each server of a stream store, so that the two sides of a network partition can be observed

@@ -1,7 +1,6 @@
 //! Faults that roll out a release: an upgrade, the same release again, a release with a defect, or a release whose
 //! database migrations fail.
 
-use crate::replacement::changes::changes_anything;
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
 use gauntlet_chaos::release::{Defect, FailingRelease, Release};
 use gauntlet_chaos::upgrade::Upgrade;
@@ -29,8 +28,7 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     // The new release's NetworkPolicies might block Gauntlet's clients, so the upgrade also applies policies that allow
     // their traffic.
     let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.overlay_contract(), &release.objects)].concat();
-    let upgrade = ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies));
-    Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
+    Ok(ctx.upgrade_to(release, pods::policies_of_services(&targets, &policies)))
 }
 
 /// Waits until the previous step's terminating pods are gone. Called before a rolling restart, because errors during
@@ -47,14 +45,14 @@ pub async fn await_old_pods(ctx: &ScenarioContext) {
 }
 
 pub(super) fn reapplied(ctx: &ScenarioContext) -> Upgrade {
-    ctx.upgrade_to(ctx.deployed_release(), vec![]).even_if_unchanged()
+    ctx.upgrade_to(ctx.deployed_release(), vec![])
 }
 
 pub(super) fn rolled_back(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     if ctx.deployed_release().charts().is_empty() {
         return Err(Error::input("`helm-rollback` needs a chart, and Helm has installed nothing of this deployment"));
     }
-    Ok(ctx.helm_rollback().even_if_unchanged())
+    Ok(ctx.helm_rollback())
 }
 
 fn deployment(ctx: &ScenarioContext, namespace: &str, name: &str) -> Option<Arc<v1::Deployment>> {

@@ -1,6 +1,5 @@
 //! Which fields differ between two versions of an object. Values are never named: they may be secret.
 
-use gauntlet_cluster::apply::name_of;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -22,13 +21,6 @@ pub fn changed_fields(path: &str, old: &Value, new: &Value) -> Vec<String> {
     }
 }
 
-/// Whether the release `after` adds or changes any object. Such a release is tested even if it changes no workload, but
-/// only a ConfigMap or a migration Job, for example.
-pub fn changes_anything(before: &[Value], after: &[Value]) -> bool {
-    let is_same = |old: &Value, new: &Value| name_of(old) == name_of(new) && changed_fields("", old, new).is_empty();
-    after.iter().any(|new| !before.iter().any(|old| is_same(old, new)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -43,18 +35,6 @@ mod tests {
             (json!({"a": {}}), json!({"b": null}), &[]),
         ] {
             assert_eq!(changed_fields("", &old, &new), expected);
-        }
-    }
-
-    #[test]
-    fn a_release_changes_something_if_any_object_is_new_or_differs() {
-        let job =
-            |name: &str, image: &str| json!({"kind": "Job", "metadata": {"name": name}, "spec": {"image": image}});
-        let before = [job("migrate", "shop:1"), job("seed", "shop:1")];
-        for (after, expected) in
-            [(job("migrate", "shop:1"), false), (job("migrate", "shop:2"), true), (job("other", "shop:1"), true)]
-        {
-            assert_eq!(changes_anything(&before, std::slice::from_ref(&after)), expected, "{after}");
         }
     }
 }

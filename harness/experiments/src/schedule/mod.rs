@@ -83,7 +83,7 @@ pub struct Schedule {
     /// Runs the experiment first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
-    /// The requirements without which the experiment is skipped.
+    /// The requirements without which the experiment is inconclusive.
     #[serde(default)]
     pub needs: Needs,
     /// The worst impact that the steps without faults may have.

@@ -1,4 +1,4 @@
-//! What a test needs beyond a cluster and the deployment. Where something is missing, the test is skipped.
+//! What a test needs beyond a cluster and the deployment. Where something is missing, the test is inconclusive.
 
 use gauntlet_core::Capability;
 use serde::{Deserialize, Serialize};

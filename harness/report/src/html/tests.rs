@@ -114,7 +114,7 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
         let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
         assert_eq!(headline(&page), expected);
         assert!(
-            page.contains("This run checked 1 of 1 promise of the contract; 1 of them had only the settings checked.")
+            page.contains("This run checked 0 of 1 promise of the contract; 1 more had only the settings checked.")
         );
     }
 }

@@ -98,20 +98,21 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 /// States how many promises were checked. `None` if there are no promises.
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let applicable_count = promises.iter().filter(|promise| promise.is_of_overlay()).count();
-    let judged = promises.iter().filter(|promise| promise.is_judged()).count();
+    let is_partial = |promise: &JudgedPromise<'_>| [NOT_ALL_CHECKS, ONLY_SETTINGS].contains(&&*group(&promise.result));
+    let judged = promises.iter().filter(|promise| promise.is_judged() && !is_partial(promise)).count();
     let count_clause = |(label, words): (&str, &str)| match promises
         .iter()
         .filter(|promise| group(&promise.result) == label)
         .count()
     {
         0 => String::new(),
-        count => format!("; {count} of them {words}"),
+        count => format!("; {count} {words}"),
     };
     let counted = [
-        (EXPECTED_FAILURE, "failed as expected"),
-        ("warning", "had a warning"),
-        (NOT_ALL_CHECKS, "had checks that did not run"),
-        (ONLY_SETTINGS, "had only the settings checked"),
+        (EXPECTED_FAILURE, "of them failed as expected"),
+        ("warning", "of them had a warning"),
+        (NOT_ALL_CHECKS, "more had checks that did not run"),
+        (ONLY_SETTINGS, "more had only the settings checked"),
     ];
     let caveats = counted.map(count_clause).concat();
     let other_system_clause = match promises.len() - applicable_count {
@@ -119,6 +120,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         count => format!("; {count} more left to another system"),
     };
     let checked = match (judged, applicable_count) {
+        (0, 1) if promises.iter().any(is_partial) => "0 of 1 promise of the contract".to_owned(),
         (0, 0 | 1) => "no promise of the contract".to_owned(),
         (1, 1) => "1 of 1 promise of the contract".to_owned(),
         (_, all) if judged == all => format!("all {all} promises of the contract"),

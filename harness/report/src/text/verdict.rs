@@ -55,6 +55,9 @@ fn reason(reason: &Reason, observations: &Observations) -> String {
                 .find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
             result.map_or_else(|| format!("inconclusive: {}", check.id), inconclusive_check)
         }
+        Reason::NotRun { reason: reason @ (SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. }) } => {
+            format!("the scenario could not run: {}\nhint: to go on without it, name it in --skip", skipped(reason))
+        }
         Reason::NotRun { reason } => format!(
             "the scenario was selected by name, but did not run: {}\nhint: to skip such scenarios, use --allow-empty",
             skipped(reason)

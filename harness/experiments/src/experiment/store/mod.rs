@@ -111,7 +111,7 @@ impl<'a> StoreChecks<'a> {
         settings: &mut StepSettings,
     ) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
-        let Some(targets) = TargetMembers::take(experiment, self.members, step, is_first).await? else {
+        let Some(targets) = TargetMembers::take(experiment, self.members, step, is_first, self.promise).await? else {
             return Ok(false);
         };
         settings.situation = targets.situation.clone();

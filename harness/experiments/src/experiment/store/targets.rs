@@ -45,6 +45,7 @@ impl TargetMembers {
         members: Members<'_>,
         (number, step): (usize, &Step),
         is_first: bool,
+        promise: &str,
     ) -> Result<Option<Self>, Error> {
         let ctx = members.ctx;
         let fault = &step.faults[0].fault;
@@ -56,7 +57,7 @@ impl TargetMembers {
             Err(why) => {
                 let finding = StepLeftOut { fault: fault.key(), store: members.store.name.value.clone(), why };
                 if is_first {
-                    ctx.inapplicable(finding)
+                    ctx.cannot_run(promise, finding)
                 } else {
                     ctx.remark(finding)
                 }

@@ -64,9 +64,9 @@ fn a_drain_without_a_node_is_inconclusive() -> Result<(), Failed> {
     judged.expect(is_expected, "an inconclusive result, since there was no fault")
 }
 
-fn the_matrix_is_skipped_where_policies_are_not_enforced() -> Result<(), Failed> {
+fn the_matrix_is_inconclusive_where_policies_are_not_enforced() -> Result<(), Failed> {
     let capability = Capability::EnforcePolicies;
-    let expected = Verdict::Skipped { reason: SkipReason::Unsuited { capability } };
+    let expected = Verdict::Skipped { reason: SkipReason::Unsuited { capability } }.required();
     let judged = run(&Case::small("guarded-redis")?, "network.matrix", Ineffective::without(capability))?;
     judged.expect(judged.verdict == expected, &format!("{expected:?}"))
 }
@@ -76,7 +76,7 @@ pub fn tests() -> Vec<Test> {
     let of_pods = OF_PODS.iter().map(|fault| fault.test(Ineffective::where_pods_stay()));
     let others = live_test::tests![
         a_drain_without_a_node_is_inconclusive,
-        the_matrix_is_skipped_where_policies_are_not_enforced
+        the_matrix_is_inconclusive_where_policies_are_not_enforced
     ];
     of_the_cluster.chain(of_pods).chain(others).map(Test::slow).collect()
 }
