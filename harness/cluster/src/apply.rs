@@ -8,7 +8,7 @@ use gauntlet_core::Error;
 use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::pod_template::Place;
-use gauntlet_core::manifests::{is_of_kubernetes, list};
+use gauntlet_core::manifests::{is_of_kubernetes, list, misspelt};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams};
 use kube::core::{GroupVersionKind, TypeMeta};
@@ -416,6 +416,9 @@ pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource,
     let gvk = GroupVersionKind::try_from(&types).map_err(|error| error.to_string())?;
     kinds.resolve_gvk(&gvk).ok_or_else(|| {
         let message = format!("the cluster has no kind {} in {}", types.kind, types.api_version);
+        if let Some(advice) = misspelt::advice(object) {
+            return Refused::invalid(format!("{message}: {advice}"));
+        }
         // A missing kind makes the object invalid only if its group is built into Kubernetes. Other kinds come from an
         // operator, which a cluster may lack.
         Refused { message, is_invalid: is_of_kubernetes(&gvk.group) }

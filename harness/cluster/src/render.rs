@@ -21,7 +21,7 @@ pub mod tools;
 use chart::Package;
 use gauntlet_confinement::{Confined, Exceeded, text_of};
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::{sops, sync};
+use gauntlet_core::manifests::{exported, sops, sync};
 use gauntlet_core::{Error, yaml};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -205,7 +205,7 @@ pub fn read(path: &Path) -> Result<Rendered, Error> {
 }
 
 /// Parses YAML text into objects. `name` identifies the text in error messages. An Argo CD hook that has only a
-/// `generateName` is given a name.
+/// `generateName` is given a name, and the output of `kubectl get` becomes [manifests](exported) again.
 ///
 /// # Errors
 /// The text is not YAML, or one of its documents is not a Kubernetes object.
@@ -223,6 +223,7 @@ pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
             .hint("every object has apiVersion and kind")),
         None => Ok(objects
             .into_iter()
+            .filter_map(exported::manifest)
             .map(|object| if sync::is_annotated(&object) { sync::named(object) } else { object })
             .collect()),
     }

@@ -134,7 +134,8 @@ impl Collector {
         const DIRECTORY: &str = "system";
         let directory = self.directory.join(DIRECTORY);
         let objects: Vec<Value> = objects.iter().map(|object| self.redactor.object(object.clone())).collect();
-        let contract = gauntlet_confinement::text_of(&self.system.directory.join("system.yaml")).unwrap_or_default();
+        let file = self.system.contract.origin.file.as_ref();
+        let contract = file.and_then(|file| gauntlet_confinement::text_of(Path::new(file)).ok()).unwrap_or_default();
         let written = std::fs::create_dir_all(&directory).and_then(|()| {
             std::fs::write(directory.join("objects.json"), serde_json::to_string_pretty(&objects)?)?;
             std::fs::write(directory.join("system.yaml"), self.redactor.text(&contract))?;

@@ -1,4 +1,4 @@
-//! Human-readable durations: `500ms`, `15s`, `2m`, `1m30s`, `1h`.
+//! Human-readable durations: `500ms`, `15s`, `2m`, `1m30s`, `1.5h`.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -20,7 +20,8 @@ impl HumanDuration {
         Self(Duration::from_secs(secs))
     }
 
-    /// Reads a duration; units are ms, s, m and h, and every number has one.
+    /// Reads a duration; units are ms, s, m and h, and every number has one. A fraction of a millisecond is rounded
+    /// up.
     ///
     /// ```
     /// use gauntlet_findings::duration::HumanDuration;
@@ -32,11 +33,10 @@ impl HumanDuration {
         let mut rest = text;
         let mut total = Duration::ZERO;
         while !rest.is_empty() {
-            let digits = rest.len() - rest.trim_start_matches(|c: char| c.is_ascii_digit()).len();
-            let number: u64 = rest[..digits].parse().ok()?;
-            let after = &rest[digits..];
+            let digits = rest.len() - rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.').len();
+            let (number, after) = rest.split_at(digits);
             let unit = after.len() - after.trim_start_matches(|c: char| c.is_ascii_alphabetic()).len();
-            total = total.checked_add(Duration::from_millis(number.checked_mul(millis(&after[..unit])?)?))?;
+            total = total.checked_add(Duration::from_millis(times(number, millis(&after[..unit])?)?))?;
             rest = &after[unit..];
         }
         (!text.is_empty() && total <= MAX_DURATION).then_some(Self(total))
@@ -55,6 +55,14 @@ impl HumanDuration {
 
 /// A hundred years. Longer durations are refused, so that sums, multiples and deadlines cannot overflow.
 const MAX_DURATION: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+
+/// Multiplies a decimal number, such as `1.5`, and rounds up.
+fn times(number: &str, factor: u64) -> Option<u64> {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
+    let scale = 10_u128.checked_pow(u32::try_from(fraction.len()).ok()?)?;
+    u64::try_from(digits.checked_mul(factor.into())?.div_ceil(scale)).ok()
+}
 
 fn millis(unit: &str) -> Option<u64> {
     match unit {
@@ -106,7 +114,7 @@ impl JsonSchema for HumanDuration {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"title": "duration", "type": "string", "pattern": "^([0-9]+(ms|s|m|h))+$"})
+        json_schema!({"title": "duration", "type": "string", "pattern": "^(([0-9]+[.]?[0-9]*|[.][0-9]+)(ms|s|m|h))+$"})
     }
 }
 
@@ -131,8 +139,15 @@ mod tests {
     }
 
     #[test]
+    fn a_number_may_have_a_fraction() {
+        for (text, ms) in [("2.5m", 150_000), (".25s", 250), ("0.1h1.5s", 361_500), ("1.0s", 1_000), ("0.1ms", 1)] {
+            assert_eq!(HumanDuration::parse(text), Some(HumanDuration(Duration::from_millis(ms))), "{text}");
+        }
+    }
+
+    #[test]
     fn a_number_without_a_unit_is_refused() {
-        for text in ["15", "", "s", "1x", "-1s", "1m30", "99999999999999999999s"] {
+        for text in ["15", "", "s", "1x", "-1s", "1m30", ".s", "1.2.3s", "1,5m", "99999999999999999999s"] {
             assert_eq!(HumanDuration::parse(text), None, "{text:?}");
         }
     }

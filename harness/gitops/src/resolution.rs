@@ -130,6 +130,8 @@ pub struct Chart {
     pub api_versions: Vec<String>,
     pub kube_version: Option<String>,
     pub skip_crds: bool,
+    /// Whether the declaration turns Helm's server-side apply off.
+    pub is_client_side: bool,
     pub skip_schema_validation: bool,
     /// Kustomizations without resources, which are applied in turn to Helm's output.
     pub post_renderers: Vec<Value>,

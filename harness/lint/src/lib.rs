@@ -8,6 +8,7 @@
 mod absent_peers;
 mod accounts;
 mod addresses;
+mod api_versions;
 mod autoscalers;
 mod backends;
 mod calls;
@@ -28,6 +29,7 @@ mod policies;
 mod ports;
 mod quotas;
 mod references;
+mod repeated_keys;
 mod schedule;
 mod selectors;
 mod servers;
@@ -51,7 +53,8 @@ pub use nginx::{DENIED, credentials, refused_path};
 pub use policies::NoIngressAllowed;
 pub use quotas::{RoomAtMaximum, default_of, room_at_maximum};
 pub use references::sub_path_keys;
-pub use servers::{Needs, NeedsOf, Siblings};
+pub use repeated_keys::repeated_keys;
+pub use servers::{FormerDirectory, Needs, NeedsOf, Siblings};
 pub use siblings::Unread;
 
 use causes::Cause;
@@ -90,6 +93,7 @@ fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
         Rule::Workloads(leases::without_rights),
         Rule::Workloads(surge::without_place),
         Rule::Workloads(servers::directories::shared),
+        Rule::Workloads(servers::directories::abandoned),
         Rule::Workloads(servers::peers::blocked),
         Rule::Workloads(servers::shutdown::cut_short),
         Rule::Objects("PersistentVolumeClaim", unmounted::unused),
@@ -258,7 +262,12 @@ fn all_findings<'a>(
         let problem = Problem::new(message, RefusedByApi { message: message.clone() });
         Some(LintFinding { breaks: ACCEPTED, manifest: manifests.get(*at)?, problem })
     });
-    let all = refused.chain(by_rules(&Manifests::new(manifests), needs_of, unread));
+    let known = Manifests::new(manifests);
+    let unserved = api_versions::unserved(&known);
+    let is_explained =
+        |refusal: &LintFinding<'_>| unserved.iter().any(|finding| std::ptr::eq(finding.manifest, refusal.manifest));
+    let refused: Vec<LintFinding<'a>> = refused.filter(|refusal| !is_explained(refusal)).collect();
+    let all = refused.into_iter().chain(unserved).chain(by_rules(&known, needs_of, unread));
     let (findings, unchecked) = all.partition(|finding| finding.problem.is_checked());
     encrypted::set_aside(manifests, Findings { findings, unchecked })
 }

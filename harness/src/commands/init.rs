@@ -122,8 +122,7 @@ async fn values(chart_arguments: &ChartArgs, read: &mut manifests::Read, into: &
 /// read a contract before confirming it.
 fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
     let directory = arguments.manifests.as_ref().unwrap_or(&arguments.into);
-    let contract = directory.join(CONTRACT);
-    if contract.is_file() {
+    if let Some(contract) = gauntlet_systems::contract_of(directory) {
         return Ok(contract);
     }
     let directory = directory.display();

@@ -1,7 +1,10 @@
 //! Reads manifests from a kustomization, a Helm chart, a directory, a file or stdin, and records each object's source
 //! file.
 
+use super::near_misses;
+use super::repository::has_manifests;
 use gauntlet_cluster::chart::{self, Chart, Settings};
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::tools::Tool;
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
 use gauntlet_confinement::grants::Scratch;
@@ -10,8 +13,10 @@ use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
-use gauntlet_experiments::custom::files::DIRECTORY as TESTS;
+use gauntlet_experiments::custom::names::is_test_directory;
+use gauntlet_gitops::checkout::has_extension;
 use gauntlet_lint::twins;
+use gauntlet_systems::is_contract;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -106,12 +111,17 @@ pub async fn read(
         if manifests.iter().any(|manifest| manifest.group() == "skaffold") {
             return Err(Tool::Skaffold.refusal(from));
         }
+        if manifests.is_empty() && has_manifests(&found) {
+            let error = Error::input(format!("{} has only objects that a cluster creates by itself", from.display()));
+            return Err(error.hint("export what owns them, as in `kubectl get deployments,services -o yaml`").into());
+        }
         return read(manifests, Renderer::File(from.to_owned()), path, LoadRestrictor::RootOnly, vec![]);
     }
     if is_kustomization(&found) {
         let (manifests, by) = kustomization(&found, into, restrictor, &settings.api_versions).await?;
         return read(manifests, by, path, restrictor, vec![]);
     }
+    near_misses::of_manifests(from)?.iter().for_each(notice);
     let files = manifests_in(&found)?;
     let mut manifests = Vec::new();
     for path in &files {
@@ -171,9 +181,7 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
         return Err(Error::input(format!("{} belongs to a Helm chart, not to manifests", file.display()))
             .hint(format!("name the chart's directory: {directory}")));
     }
-    let is_manifest = |path: &&PathBuf| {
-        path.extension().is_some_and(|extension| ["yaml", "yml", "json"].iter().any(|known| extension == *known))
-    };
+    let is_manifest = |path: &&PathBuf| has_manifest_extension(path);
     let top_level_files: Vec<PathBuf> =
         found.iter().filter(|path| path.parent() == Some(directory)).filter(is_manifest).cloned().collect();
     if !top_level_files.is_empty() {
@@ -191,24 +199,30 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     }
 }
 
-/// Whether a file is a contract. The file name alone does not tell, since a manifest may be called `system.yaml` too.
-pub fn is_contract(file: &Path) -> bool {
-    let has_overlays =
-        |text: String| yaml::parse::<Value>("", &text).is_ok_and(|document| document.get("overlays").is_some());
-    file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
+/// Whether a file is hidden and has no manifests, like `.gitlab-ci.yml`. Hidden manifests are read, as by `kubectl`.
+pub fn is_hidden_setting(file: &Path) -> bool {
+    is_hidden(file) && !(has_manifest_extension(file) && has_manifests(file))
 }
 
-/// Lists files recursively, except hidden files, the user's Gauntlet tests and Gauntlet's reports. Symlinks to
-/// directories are not followed, since they may form cycles.
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'))
+}
+
+/// Whether `kubectl` reads a file of this name when it is given the directory.
+pub(super) fn has_manifest_extension(file: &Path) -> bool {
+    has_extension(file, &["yaml", "yml", "json"])
+}
+
+/// Lists files recursively, except hidden directories and settings, the user's tests and Gauntlet's reports. Symlinks
+/// to directories are not followed, since they may form cycles.
 pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     // Skip Gauntlet's own files: reports are written below the current directory by default, and contain manifests.
-    let is_gauntlet_directory = |path: &Path| path.ends_with(TESTS) || path.join("events.jsonl").exists();
+    let is_gauntlet_directory = |path: &Path| is_test_directory(path) || path.join("events.jsonl").exists();
     let mut files = Vec::new();
-    for path in gauntlet_confinement::entries(directory)?.into_iter().filter(|path| !is_hidden(path)) {
-        if path.is_file() {
+    for path in gauntlet_confinement::entries(directory)? {
+        if path.is_file() && !is_hidden_setting(&path) {
             files.push(path);
-        } else if path.is_dir() && !path.is_symlink() && !is_gauntlet_directory(&path) {
+        } else if path.is_dir() && !is_hidden(&path) && !path.is_symlink() && !is_gauntlet_directory(&path) {
             files.extend(files_in(&path)?);
         }
     }
@@ -368,6 +382,9 @@ mod tests {
         assert_eq!(found(), ["shop/deploy/a.yaml", "shop/deploy/b.yaml"]);
         ["z.yml", "y.json"].into_iter().for_each(write);
         assert_eq!(found(), ["y.json", "z.yml"]);
+        std::fs::write(directory.path().join(".ci.yml"), "stages: [test]").unwrap();
+        std::fs::write(directory.path().join(".a.yaml"), "{apiVersion: v1, kind: Secret, metadata: {}}").unwrap();
+        assert_eq!(found(), [".a.yaml", "y.json", "z.yml"]);
     }
 
     #[test]

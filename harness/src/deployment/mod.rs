@@ -5,19 +5,23 @@
 //! - `inputs`: reads the manifests on the command line; [`overlays`]: reads the manifests that a contract names
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
+//! - [`near_misses`]: files that are not read because of their names
 //! - [`own_tests`]: the user's tests
-//! - `previous`: the release from which an upgrade starts
+//! - `previous`: the release from which an upgrade starts; `new_build`: which of the `given_values` it does not get
 //! - [`repository`]: the applications of a repository, including those that Flux and Argo CD declare
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
 //! - [`selection`]: the applications that a run deploys; `unread`: needed applications that could not be read
 //! - `sources`: the files that manifests are rendered from; [`kustomization`]: the files that a kustomization names
 
+mod given_values;
 pub mod images;
 mod inputs;
 pub mod kustomization;
 pub mod manifests;
 pub mod namespace;
+pub mod near_misses;
+mod new_build;
 pub mod overlays;
 pub mod own_tests;
 mod previous;
@@ -31,6 +35,7 @@ mod unread;
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{is_chart, is_remote};
 use gauntlet_cluster::host;
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
 use gauntlet_core::contract::OverlayContract;
@@ -69,7 +74,8 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     system.is_strict = arguments.strict;
     system.selection.clone_from(&arguments.only);
     if let Some(from) = &arguments.from {
-        let previous = previous::load(from, &system, arguments).await?;
+        let (previous, remark) = Box::pin(previous::load(from, &system, arguments)).await?;
+        system.remarks.extend(remark);
         system.previous = Some(as_previous(previous, arguments, pulls_images).await?);
     }
     requests::check(&system, &arguments.get).await?;
@@ -141,6 +147,7 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
                 .hint("name the directory of the overlay itself"));
         }
     }
+    arguments.deployments.iter().flat_map(|input| near_misses::of_contract(Path::new(input))).for_each(notice);
     arguments.chart.check(&arguments.deployments)?;
     inputs::load(&arguments.deployments, &arguments.chart.settings(), arguments).await
 }

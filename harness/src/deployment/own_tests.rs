@@ -66,7 +66,7 @@ fn directories(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
     let with_parent = |input: &Path| [Some(input.to_owned()), input.parent().map(Path::to_owned)];
     let mut seen_directories = BTreeSet::new();
     let is_new = |directory: &PathBuf| {
-        directory.join(files::DIRECTORY).canonicalize().is_ok_and(|found| seen_directories.insert(found))
+        Path::new(".").join(directory).canonicalize().is_ok_and(|found| seen_directories.insert(found))
     };
     inputs.filter(|input| input.exists()).flat_map(with_parent).flatten().filter(is_new).collect()
 }

@@ -4,8 +4,10 @@
 //! runs inside a Gauntlet checkout uses the checkout's files instead, so that errors name the file to edit.
 
 mod bundled;
+mod contract_file;
 mod mutants;
 
+pub use contract_file::{contract_of, contracts_in, has_overlays, is_contract};
 pub use mutants::{Mutant, mutant, mutants};
 
 use gauntlet_confinement::grants;
@@ -14,7 +16,7 @@ use gauntlet_core::{Contract, Error, suggest};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// The file name of a contract. A directory that contains this file is a system.
+/// The usual file name of a contract. A directory that contains this file is a system.
 pub const CONTRACT: &str = "system.yaml";
 
 /// The JSON schema of a contract, with which editors complete and check it.
@@ -75,7 +77,11 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
         Ok(bundled) if directory.starts_with(&bundled) => grants::allow_path(&bundled),
         _ => grants::allow_repository(&directory),
     }
-    let file = directory.join(CONTRACT);
+    if let [one, other, ..] = &contracts_in(&directory)[..] {
+        let message = format!("{} and {} are both contracts", one.display(), other.display());
+        return Err(Error::input(message).hint("keep one of them"));
+    }
+    let file = contract_of(&directory).unwrap_or_else(|| directory.join(CONTRACT));
     let text = gauntlet_confinement::text_of(&file)?;
     let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
@@ -121,7 +127,7 @@ fn find(system: &str, bundled: Option<&Path>) -> Option<PathBuf> {
     let is_name = !system.contains('/') && !system.is_empty();
     let named = bundled.filter(|_| is_name).map(|bundled| bundled.join(system));
     let mut directories = named.into_iter().chain([PathBuf::from(system)]);
-    directories.find(|directory| directory.join(CONTRACT).is_file())
+    directories.find(|directory| contract_of(directory).is_some())
 }
 
 fn unknown(system: &str, bundled: &Path) -> Error {

@@ -2,7 +2,7 @@
 
 use super::pod_template::service_account;
 use super::workload::Workload;
-use super::{Manifest, Manifests, is_of_kubernetes, rights};
+use super::{Manifest, Manifests, rights};
 use std::collections::BTreeSet;
 
 /// Returns the custom resources whose operator is absent: either the manifests lack their CRD, or no workload in the
@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     let kind = |manifest: &'a Manifest| (manifest.group(), manifest.kind());
     let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
-    let custom = || manifests.all.iter().copied().filter(|manifest| !is_of_kubernetes(manifest.group()));
+    let custom = || manifests.all.iter().copied().filter(|manifest| manifest.is_custom());
     let has_operator = |kind: (&str, &str)| {
         let mut workloads = manifests.all.iter().filter_map(|manifest| Workload::started_by(manifest));
         workloads.any(|workload| may_operate(manifests, &workload, kind))

@@ -1,10 +1,42 @@
 //! Lists the kinds that the API server serves without any add-on. Planning, `init` and `lint` use this list, because
 //! they have no API server to ask. A test compares the list with a running server.
 
+use std::sync::LazyLock;
+
 /// The kinds that `kubectl api-resources` lists, with a line for each served API version. A line has the form
 /// `GROUP/VERSION/KIND [FIRST [LAST]]`, where `FIRST` and `LAST` are the first and last minor versions of Kubernetes
 /// that serve the kind. Both are omitted if every supported version serves it.
 const KINDS: &str = include_str!("built_in_kinds.txt");
+
+/// A kind in one version of its API.
+pub struct Kind {
+    pub api_version: &'static str,
+    pub name: &'static str,
+    /// Whether the newest version of Kubernetes serves it.
+    pub is_current: bool,
+    /// Whether every supported version of Kubernetes serves it.
+    pub is_everywhere: bool,
+}
+
+impl Kind {
+    /// The API group; empty for the core group.
+    pub fn group(&self) -> &'static str {
+        self.api_version.split_once('/').map_or("", |(group, _)| group)
+    }
+}
+
+/// The kinds that some supported version of Kubernetes serves.
+pub fn all() -> &'static [Kind] {
+    static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| {
+        let kind = |line: &'static str| {
+            let words: Vec<&str> = line.split(' ').collect();
+            let (api_version, name) = words[0].rsplit_once('/')?;
+            Some(Kind { api_version, name, is_current: words.len() < 3, is_everywhere: words.len() == 1 })
+        };
+        KINDS.lines().filter_map(kind).collect()
+    });
+    &ALL
+}
 
 /// The kinds that Kubernetes 1.`minor` serves, each as `GROUP/VERSION/KIND`, or `v1/KIND` in the core group.
 pub fn served_by(minor: u32) -> impl Iterator<Item = &'static str> {

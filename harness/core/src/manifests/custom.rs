@@ -29,11 +29,7 @@ pub fn is_passive(custom: &Manifest) -> bool {
 /// is returned only if its CustomResourceDefinition is among the manifests.
 pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
     let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|manifest| defines(manifest, custom));
-    manifests
-        .iter()
-        .filter(|manifest| !is_of_kubernetes(manifest.group()) && !is_passive(manifest))
-        .filter(is_wanted)
-        .collect()
+    manifests.iter().filter(|manifest| manifest.is_custom() && !is_passive(manifest)).filter(is_wanted).collect()
 }
 
 pub(super) fn defines(definition: &Manifest, custom: &Manifest) -> bool {

@@ -15,11 +15,13 @@ pub mod custom;
 pub mod deadlock;
 pub mod endpoint;
 pub mod entrance;
+pub mod exported;
 pub mod field;
 pub mod hook;
 pub mod image;
 pub mod known_images;
 pub mod lines;
+pub mod misspelt;
 pub mod namespace;
 pub mod node_count;
 pub mod pdb;
@@ -80,6 +82,11 @@ impl Manifest {
     pub fn group(&self) -> &str {
         let version = self.object["apiVersion"].as_str().unwrap_or_default();
         version.split_once('/').map_or("", |(group, _)| group)
+    }
+
+    /// Whether the object is a custom resource. An object with a [misspelt] API group is not.
+    pub fn is_custom(&self) -> bool {
+        !is_of_kubernetes(self.group()) && misspelt::advice(&self.object).is_none()
     }
 
     /// The object's kind, name and file, for messages.
@@ -241,7 +248,7 @@ impl<'a> Manifests<'a> {
     /// Custom resources of kinds that the manifests do not define.
     pub fn undefined(&self) -> impl Iterator<Item = &'a Manifest> {
         let is_defined = |manifest: &Manifest| self.all.iter().any(|other| custom::defines(other, manifest));
-        let foreign = self.all.iter().copied().filter(|manifest| !is_of_kubernetes(manifest.group()));
+        let foreign = self.all.iter().copied().filter(|manifest| manifest.is_custom());
         foreign.filter(move |manifest| !is_defined(manifest))
     }
 

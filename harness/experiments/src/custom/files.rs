@@ -1,7 +1,9 @@
 //! Finds and reads the user's tests for a deployment, including the manifest files that the tests refer to.
 
 use super::Test;
+use super::names::{is_test_directory, is_test_file, resembles_test_directory};
 use crate::schedule::{self, Schedule};
+use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render;
 use gauntlet_core::Error;
 use gauntlet_core::problem::Problem;
@@ -14,21 +16,56 @@ pub const DIRECTORY: &str = "gauntlet-tests";
 /// The maximum length of a test's name, which becomes part of pod names.
 const LONGEST_NAME: usize = 40;
 
-/// Reads the tests in the [`DIRECTORY`] subdirectory of each of these directories.
+/// Reads the tests in the [`DIRECTORY`] subdirectory of each of these directories, and names the files that look like
+/// tests but are not read.
 ///
 /// # Errors
 /// A file cannot be read, or is invalid regardless of the deployment.
 pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     let mut tests = Vec::new();
-    let is_yaml = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml");
-    for directory in beside.iter().map(|directory| directory.join(DIRECTORY)).filter(|directory| directory.is_dir()) {
+    for directory in beside.iter().flat_map(|parent| directories_in(parent)) {
         let hint = format!("each YAML file in {} is a test: keep other files in a subdirectory", directory.display());
-        for path in gauntlet_confinement::entries(&directory)?.into_iter().filter(is_yaml) {
-            let is_manifest = || render::read(&path).is_ok_and(|read| !read.objects.is_empty());
-            tests.push(read(&path).map_err(|error| if is_manifest() { error.hint(&hint) } else { error })?);
+        for path in gauntlet_confinement::entries(&directory)? {
+            if is_test_file(&path) {
+                let is_manifest = || render::read(&path).is_ok_and(|read| !read.objects.is_empty());
+                tests.push(read(&path).map_err(|error| if is_manifest() { error.hint(&hint) } else { error })?);
+                continue;
+            }
+            let files = if path.is_dir() { gauntlet_confinement::entries(&path)? } else { vec![path] };
+            for file in files.iter().filter(|file| has_steps(file)) {
+                let [file, directory] = [file, &directory].map(|path| path.display());
+                notice(format!("{file} is not run: a test is a .yaml file directly in {directory}"));
+            }
         }
     }
     Ok(tests)
+}
+
+/// The directories of tests in `parent`. Says so if one has another name than [`DIRECTORY`], or only comes close.
+fn directories_in(parent: &Path) -> Vec<PathBuf> {
+    let listed = gauntlet_confinement::entries(&Path::new(".").join(parent)).unwrap_or_default();
+    let mut names = BTreeSet::from([DIRECTORY.as_ref()]);
+    // `parent` itself may not be readable, if it is outside of the input's repository.
+    names.extend(listed.iter().filter_map(|path| path.file_name()));
+    let mut directories = Vec::new();
+    for path in names.into_iter().map(|name| parent.join(name)).filter(|path| path.is_dir()) {
+        let has_tests = || gauntlet_confinement::entries(&path).unwrap_or_default().iter().any(|file| has_steps(file));
+        if path.ends_with(DIRECTORY) {
+            directories.push(path);
+        } else if is_test_directory(&path) && has_tests() {
+            notice(format!("reading the tests in {}", path.display()));
+            directories.push(path);
+        } else if resembles_test_directory(&path) && has_tests() {
+            notice(format!("the tests in {} are not run: rename it to {DIRECTORY}", path.display()));
+        }
+    }
+    directories
+}
+
+/// Whether a file appears to be a test, whatever its name.
+fn has_steps(file: &Path) -> bool {
+    let has_key = |line: &str| line.trim_start_matches([' ', '-', '{', '"']).replace('"', "").starts_with("steps:");
+    gauntlet_confinement::text_of(file).is_ok_and(|text| text.lines().any(has_key))
 }
 
 /// Reads the test in this file. If the file has one experiment, the test takes that experiment's name. Otherwise the

@@ -1,8 +1,9 @@
 //! User-defined tests. Each test is a scenario with its own name, and `experiment.custom` selects all of them.
 //!
-//! - [`files`]: finds and reads the test files
+//! - [`files`]: finds and reads the test files; [`names`]: how they may be called
 
 pub mod files;
+pub mod names;
 
 use crate::experiment::file;
 use crate::schedule::{Action, Fault, Impact, Schedule, SetUp};
@@ -61,6 +62,11 @@ impl Test {
             commands.map(|action| format!("{}:{}", entry.file, action.line))
         });
         places.collect()
+    }
+
+    /// The programs that the test needs on this machine for the deployment.
+    pub fn programs(&self, deployment: OverlayContract<'_>) -> Vec<String> {
+        self.entries_for(deployment).flat_map(|entry| entry.needs.programs.clone()).collect()
     }
 
     fn set_ups(&self) -> impl Iterator<Item = SetUp> {

@@ -62,6 +62,7 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
         namespace: resolution.namespace.clone(),
         values,
         api_versions: context.objects.api_versions.iter().cloned().collect(),
+        is_client_side: install["serverSideApply"] == false,
         skip_crds: install["crds"] == "Skip" || install["skipCRDs"] == true,
         skip_schema_validation: install["disableSchemaValidation"] == true,
         post_renderers: post_renderers(spec),

@@ -1,11 +1,11 @@
 //! Finds two servers that use the same data directory. If the program locks its directory with a PID file, both servers
 //! write to it, because each container has its own PID namespace. If it uses a real file lock, the second server never
-//! starts.
+//! starts. Also finds a volume at a directory that the server's image no longer uses.
 
 use super::Server;
 use crate::volumes::{must_spread, stays_on_a_node};
 use crate::{Lint, Problem};
-use gauntlet_core::built_in_check::{BuiltInCheck, KEEPS_DATA};
+use gauntlet_core::built_in_check::{BuiltInCheck, KEEPS_DATA, STARTS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
@@ -20,6 +20,10 @@ findings! {
     DirectoryShared { program: String, directory: String, with: String } = "directory-shared" => format!(
         "{program} shares the directory {directory} with {with}, which two servers must never do; \
          give each a volume of its own"
+    );
+    DirectoryAbandoned { image: String, former: String, mount: String } = "directory-abandoned" => format!(
+        "{image} no longer keeps its data in {former}, and refuses to start with a volume there; \
+         mount the volume at {mount}"
     );
 }
 
@@ -44,6 +48,19 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInC
             spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
         let is_certain = runs_official_entrypoint && location(server)?.0 != Storage::Node;
         Some((KEEPS_DATA, Problem::new(server.container.name(), sharing(lint, server)?).error_if(is_certain)))
+    };
+    lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
+}
+
+/// Reports a volume at the directory in which earlier releases of the server's image kept their data.
+pub fn abandoned<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
+    let problem = |server: &Server<'_>| {
+        let former = server.needs.former_directory.as_ref()?;
+        let mut paths = list(server.container.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
+        paths.find(|path| Path::new(path) == Path::new(former.path))?;
+        let image = server.container.spec["image"].as_str()?.to_owned();
+        let finding = DirectoryAbandoned { image, former: former.path.to_owned(), mount: former.mount.to_owned() };
+        Some((STARTS, Problem::new(server.container.name(), finding).error_if(former.is_certain)))
     };
     lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }

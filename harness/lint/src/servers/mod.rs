@@ -27,6 +27,17 @@ pub struct Needs {
     pub shutdown: Option<(Duration, &'static str)>,
     /// The directory that the server must never share with a second server.
     pub directory: Option<String>,
+    pub former_directory: Option<FormerDirectory>,
+}
+
+/// Where earlier releases of a server's image kept their data. The image refuses to start with a volume there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FormerDirectory {
+    pub path: &'static str,
+    /// Where the volume belongs now.
+    pub mount: &'static str,
+    /// False if a command or a variable that the manifests do not show may keep the image from refusing.
+    pub is_certain: bool,
 }
 
 /// How the servers of one workload relate to each other.

@@ -6,7 +6,7 @@ use crate::cli::LintArgs;
 use crate::deployment::manifests::{self, Read, STANDARD_INPUT};
 use crate::deployment::repository::{self, Application, Content, NotRead, Options};
 use crate::deployment::selection::choice;
-use crate::deployment::{check_names, ensure_renderer, overlay, own_tests};
+use crate::deployment::{check_names, ensure_renderer, near_misses, overlay, own_tests};
 use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::NotRendered;
@@ -135,6 +135,7 @@ fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
 
 impl Input {
     fn new(path: &Path, arguments: &LintArgs) -> Result<Self, Error> {
+        near_misses::of_contract(path).iter().for_each(notice);
         let mut input = Self {
             path: path.to_owned(),
             settings: arguments.chart.settings(),
@@ -221,7 +222,7 @@ impl Input {
 /// The system whose contract is in the directory, at the overlay `overlay_name` or else at the default overlay. `None`
 /// if the directory has no contract.
 fn system_in(directory: &Path, overlay_name: Option<&str>) -> Result<Option<System>, Error> {
-    if !manifests::is_contract(&directory.join(gauntlet_systems::CONTRACT)) {
+    if gauntlet_systems::contracts_in(directory).is_empty() {
         let message = format!("--overlay is for systems with a contract, and {} has none", directory.display());
         return if overlay_name.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }

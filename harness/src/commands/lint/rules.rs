@@ -5,6 +5,7 @@ use super::clusters::Cluster;
 use super::inputs::Entry;
 use super::lines::Lines;
 use super::{order, patches, unread};
+use gauntlet_cluster::chart::Apply;
 use gauntlet_cluster::render;
 use gauntlet_core::built_in_check::ACCEPTED;
 use gauntlet_core::manifests::Manifest;
@@ -35,10 +36,11 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
     for entry in &cluster.judged {
         let name = &entry.application.name;
         let secrets = unrendered_secrets(entry, &cluster.manifests);
+        let repeated = repeated_keys(entry);
         let order = order::findings(entry, &Vec::from_iter(all().copied()));
         let mut to_trace = Vec::new();
         let is_uncertain = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
-        let entry_findings = [&findings, &secrets, &order, &twins]
+        let entry_findings = [&findings, &secrets, &repeated, &order, &twins]
             .into_iter()
             .flatten()
             .filter(|finding| contains_object(entry, finding));
@@ -112,6 +114,16 @@ async fn located_at_patches(
         patches::locate(directory, &lines.here, (entry.input.namespace.as_deref(), server), &mut found).await;
     }
     found
+}
+
+/// Runs the lint rule for what Helm's server-side apply refuses. Finds nothing in other inputs, since `kubectl apply`
+/// accepts the same objects.
+fn repeated_keys(entry: &Entry) -> Vec<LintFinding<'_>> {
+    let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
+    if chart.is_some_and(|chart| chart.apply != Apply::ClientSide) {
+        return gauntlet_lint::repeated_keys(entry.manifests());
+    }
+    vec![]
 }
 
 /// Runs the lint rule that looks for Secrets which a chart refers to but does not render. Finds nothing unless the

@@ -2,7 +2,7 @@
 //! deployable. Nothing is rendered here.
 
 use super::checkout::files_below;
-use crate::deployment::manifests::is_contract;
+use crate::deployment::manifests::is_hidden_setting;
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::references::local_paths;
 use gauntlet_cluster::render::{self, tools};
@@ -11,6 +11,7 @@ use gauntlet_core::{Error, suggest, yaml};
 use gauntlet_gitops::checkout::has_extension;
 use gauntlet_gitops::environments::USUAL_NAMES;
 use gauntlet_gitops::is_of_controller;
+use gauntlet_systems::{contracts_in, is_contract};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -86,7 +87,7 @@ impl Candidates {
         }
         let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
         let mut has_other_files = false;
-        for file in files.iter().filter(|file| is_yaml(file) && !is_hidden(file) && !is_contract(file)) {
+        for file in files.iter().filter(|file| is_yaml(file) && !is_hidden_setting(file) && !is_contract(file)) {
             match form_of_file(file, top, &all) {
                 Some(Form::Files) => drop(loose.entry(deployed_path(file, &files)).or_default().insert(file.clone())),
                 Some(form) => all.push(Candidate { path: file.clone(), form, reads: [file.clone()].into() }),
@@ -181,6 +182,15 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
 pub fn looks_like_manifests(text: &str) -> bool {
     ["apiVersion", "kind", "metadata"].iter().all(|key| has_key_with_prefix(text, key, ""))
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
+}
+
+/// Whether a file has Kubernetes objects, or a syntax error in what appear to be some.
+pub fn has_manifests(file: &Path) -> bool {
+    let Ok(text) = gauntlet_confinement::text_of(file) else { return false };
+    match yaml::parse_all("", &text) {
+        Ok(documents) => documents.iter().any(is_object),
+        Err(_) => looks_like_manifests(&text),
+    }
 }
 
 /// Whether a document is meant for a cluster. False for a fully encrypted document, whose kind cannot be read.
@@ -292,8 +302,8 @@ fn has_key_with_prefix(text: &str, key: &str, start: &str) -> bool {
 fn is_searched(directory: &Path) -> bool {
     let is_among = |names: &[&str]| names.iter().any(|name| directory.ends_with(name));
     let has_mutants =
-        directory.ends_with("mutants") && is_contract(&directory.with_file_name(gauntlet_systems::CONTRACT));
-    let is_proposed = directory.ends_with("gauntlet") && is_contract(&directory.join(gauntlet_systems::CONTRACT));
+        directory.ends_with("mutants") && directory.parent().is_some_and(|system| !contracts_in(system).is_empty());
+    let is_proposed = directory.ends_with("gauntlet") && !contracts_in(directory).is_empty();
     let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| directory.join(mark).exists());
     is_among(&HIDDEN) || !(is_hidden(directory) || is_among(&SKIPPED) || has_mutants || is_generated)
 }

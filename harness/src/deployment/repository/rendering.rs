@@ -180,6 +180,7 @@ impl Rendering<'_> {
             set_string: chart.set_string,
             api_versions: [&chart.api_versions[..], self.api_versions()].concat(),
             kube_version: chart.kube_version.or_else(|| self.options.settings.kube_version.clone()),
+            apply: if chart.is_client_side { chart::Apply::ClientSide } else { chart::Apply::Forced },
             skip_crds: chart.skip_crds,
             skip_schema_validation: chart.skip_schema_validation,
             post_renderers: chart.post_renderers,

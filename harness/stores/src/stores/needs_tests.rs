@@ -94,6 +94,8 @@ fn two_servers_never_share_a_directory() {
         ("image: postgres, env: [{name: PGDATA, value: /a/pg}]", "/a", "/a/pg"),
         ("image: postgres, env: [{name: PGDATA, value: /a/$(POD)}]", "/a", ""),
         ("image: postgres", "/backups", ""),
+        ("image: 'postgres:17'", "/var/lib/postgresql/data", "/var/lib/postgresql/data"),
+        ("image: 'postgres:19-alpine'", "/var/lib/postgresql", "/var/lib/postgresql/19/docker"),
         ("image: mysql", "/var/lib/mysql/", "/var/lib/mysql"),
         ("image: redis", "/data", "/data"),
         ("image: redis", "/data, subPathExpr: $(POD)", ""),
@@ -111,6 +113,27 @@ fn two_servers_never_share_a_directory() {
         assert_eq!(found(&db("replicas: 2"), "directory-shared", "directory"), directory, "{container}");
         let both = db(RECREATE) + &server("second", RECREATE, &container);
         assert_eq!(found(&both, "directory-shared", "directory"), directory, "{container}");
+    }
+}
+
+#[test]
+fn postgres_from_18_on_refuses_a_volume_at_its_former_directory() {
+    const FORMER: &str = "/var/lib/postgresql/data";
+    for (container, mount, is_refused) in [
+        ("image: 'postgres:18.1-alpine'", FORMER, true),
+        ("image: 'docker.io/library/postgres:19beta1'", "/var/lib/postgresql/data/", true),
+        ("image: postgres", FORMER, true),
+        ("image: 'pgvector/pgvector:0.8.1-pg18', ports: [{containerPort: 5432}]", FORMER, true),
+        ("image: 'postgres:18'", "/var/lib/postgresql", false),
+        ("image: 'postgres:17.6-alpine3.18'", FORMER, false),
+        ("image: 'postgres@sha256:0123'", FORMER, false),
+        ("image: 'acme/postgres:18'", FORMER, false),
+        ("image: 'postgres:18', env: [{name: PGDATA, value: /var/lib/postgresql/data/pg}]", FORMER, false),
+        ("image: 'postgres:18', env: [{name: PGDATA, valueFrom: {secretKeyRef: {name: a, key: b}}}]", FORMER, false),
+    ] {
+        let db =
+            server("db", "replicas: 1", &format!("{container}, volumeMounts: [{{name: data, mountPath: {mount}}}]"));
+        assert_eq!(found(&db, "directory-abandoned", "mount") == "/var/lib/postgresql", is_refused, "{container}");
     }
 }
 

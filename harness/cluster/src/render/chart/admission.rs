@@ -8,12 +8,19 @@ use crate::apply::{api_for, name_of, resolve};
 use crate::ownership;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::discovery::Scope;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 const RELEASE_NAME: &str = "meta.helm.sh/release-name";
+
+/// Helm's name as a manager of fields.
+const HELM: &str = "helm";
+
+/// The manager that the API server records for Gauntlet's patches, which name none.
+const UNNAMED: &str = "unknown";
 
 /// Returns the objects that Helm may create. CRDs that other users of the cluster have installed are left out. Objects
 /// that Gauntlet created earlier are annotated as part of the Helm release.
@@ -60,16 +67,47 @@ pub(super) async fn admitted(
                 }
                 return Err(refused("which exists already and is not this run's"));
             }
-            if !hooks::is_hook(&object) && found.is_some_and(|found| needs_handover(&found, &chart.name)) {
-                let owner = json!({"metadata": {"labels": {"app.kubernetes.io/managed-by": "Helm"},
-                    "annotations": {RELEASE_NAME: chart.name, "meta.helm.sh/release-namespace": chart.namespace()}}});
-                let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(owner)).await;
+            if !hooks::is_hook(&object)
+                && let Some(patch) = found.and_then(|found| handover(&found, chart))
+            {
+                let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await;
                 patched.with_context(|| format!("cannot hand {} over to Helm", name_of(&object)))?;
             }
         }
         admitted.push(object);
     }
     Ok(admitted)
+}
+
+/// The patch that removes what Gauntlet itself has put between Helm and an existing object, if there is anything.
+fn handover(found: &DynamicObject, chart: &Package) -> Option<Value> {
+    let mut metadata = Map::new();
+    if needs_handover(found, &chart.name) {
+        let release = json!({RELEASE_NAME: chart.name, "meta.helm.sh/release-namespace": chart.namespace()});
+        metadata.insert("labels".to_owned(), json!({"app.kubernetes.io/managed-by": "Helm"}));
+        metadata.insert("annotations".to_owned(), release);
+    }
+    let managers = without_own_managers(found.managed_fields());
+    if managers != found.managed_fields() {
+        metadata.insert("managedFields".to_owned(), json!(managers));
+    }
+    (!metadata.is_empty()).then(|| json!({"metadata": metadata}))
+}
+
+/// The managers of an object's fields, without Gauntlet. Server-side apply reports a conflict for a field that another
+/// manager has set, and a field that a fault has changed must not cause one. What Gauntlet has applied becomes Helm's.
+fn without_own_managers(entries: &[ManagedFieldsEntry]) -> Vec<ManagedFieldsEntry> {
+    let is_of = |entry: &ManagedFieldsEntry, manager: &str| entry.manager.as_deref() == Some(manager);
+    let has_helm = entries.iter().any(|entry| is_of(entry, HELM));
+    let mut kept = Vec::new();
+    for entry in entries {
+        if is_of(entry, MANAGER) && entry.operation.as_deref() == Some("Apply") && !has_helm {
+            kept.push(ManagedFieldsEntry { manager: Some(HELM.to_owned()), ..entry.clone() });
+        } else if !is_of(entry, MANAGER) && !is_of(entry, UNNAMED) {
+            kept.push(entry.clone());
+        }
+    }
+    kept
 }
 
 /// Whether an existing object has to be annotated as part of this release, so that Helm does not refuse it. This is
@@ -79,5 +117,29 @@ fn needs_handover(found: &DynamicObject, release: &str) -> bool {
     match found.annotations().get(RELEASE_NAME) {
         Some(owner) => owner != release,
         None => found.managed_fields().iter().any(|fields| fields.manager.as_deref() == Some(MANAGER)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_managers_that_production_has_can_conflict_with_helm() {
+        let entries = |names: &[&str]| -> Vec<ManagedFieldsEntry> {
+            let entry = |name: &&str| ManagedFieldsEntry {
+                manager: Some((*name).to_owned()),
+                operation: Some("Apply".to_owned()),
+                ..ManagedFieldsEntry::default()
+            };
+            names.iter().map(entry).collect()
+        };
+        for (before, after) in [
+            (&[HELM, UNNAMED, "kube-controller-manager"][..], &[HELM, "kube-controller-manager"][..]),
+            (&[MANAGER], &[HELM]),
+            (&[MANAGER, HELM], &[HELM]),
+        ] {
+            assert_eq!(without_own_managers(&entries(before)), entries(after));
+        }
     }
 }

@@ -6,7 +6,7 @@
 
 use super::admission::admitted;
 use super::capabilities::Placeholders;
-use super::{Package, hooks, message, post_renderers};
+use super::{Apply, Package, hooks, message, post_renderers};
 use crate::access::{Access, RUN_LABEL, without_long_values};
 use crate::api_proxy::{NOT_FORWARDED, Proxy};
 use crate::{apply, render};
@@ -116,6 +116,13 @@ impl Helm<'_> {
     fn add_arguments(&self, command: &mut Command, helm: &Confined) -> Result<(), Error> {
         command.env("HELM_PLUGINS", helm.directory().join("plugins")).arg(self.step.to_string());
         command.arg(format!("--timeout={}s", self.timeout.as_secs()));
+        if matches!(self.step, Step::Install | Step::Upgrade | Step::Rollback) {
+            command.args(match self.chart.apply {
+                Apply::ServerSide => None,
+                Apply::Forced => Some("--force-conflicts"),
+                Apply::ClientSide => Some("--server-side=false"),
+            });
+        }
         if matches!(self.step, Step::Install | Step::Upgrade) {
             let plugin = json!({
                 "apiVersion": "v1",
@@ -126,8 +133,7 @@ impl Helm<'_> {
                 "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]},
             });
             helm.write("plugins/gauntlet/plugin.yaml", plugin.to_string())?;
-            // Use client-side patches, as Helm does for every release that was installed with Helm 3.
-            command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);
+            command.args(["--post-renderer=gauntlet", "--skip-crds"]);
             command.args((self.step == Step::Upgrade).then_some("--reset-values"));
             command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(helm)?);
         } else {

@@ -43,6 +43,17 @@ pub const CHART: &str = "Chart.yaml";
 const TEMPLATE: [&str; 5] =
     ["template", "--dry-run=server", "--output-dir=out", "--disable-openapi-validation", "--qps=1000"];
 
+/// How Helm writes a release's objects.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Apply {
+    /// Helm's default. An upgrade fails if it would change a field that another manager has set.
+    #[default]
+    ServerSide,
+    /// Server-side apply that takes such fields over, as Flux's does.
+    Forced,
+    ClientSide,
+}
+
 /// How to render a chart. The fields correspond to Helm's options of the same names.
 #[derive(Clone, Default)]
 pub struct Settings {
@@ -61,6 +72,7 @@ pub struct Settings {
     /// The Kubernetes version for `helm template`; by default the version of embedded clusters. An installation sees
     /// the cluster's own version.
     pub kube_version: Option<String>,
+    pub apply: Apply,
     pub skip_crds: bool,
     pub skip_schema_validation: bool,
     /// Kustomizations without resources, which are applied in turn to Helm's output.
@@ -83,6 +95,7 @@ pub struct Package {
     pub name: String,
     pub namespace: Option<String>,
     pub archive: Vec<u8>,
+    pub apply: Apply,
     values: Vec<String>,
     options: Vec<String>,
     post_renderers: Vec<Value>,
@@ -248,6 +261,7 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
         name: release_name(chart, &archive, settings).await.map_err(failed)?,
         namespace: namespace.map(str::to_owned),
         archive,
+        apply: settings.apply,
         values,
         options: settings.options(),
         post_renderers: settings.post_renderers.clone(),

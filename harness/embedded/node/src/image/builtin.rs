@@ -42,7 +42,9 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
-    // Images up to release 17 declare the data directory as a volume. Later ones declare its parent instead.
+    // Images up to release 17 declare the data directory as a volume. Later ones declare its parent instead, and
+    // have a data directory for each release.
+    let newer_postgres: Vec<ImageSpec> = (18..40).map(|release| versioned_postgres(&postgres, release)).collect();
     let older_postgres = ImageSpec {
         images: (9..=17).map(|release| format!("postgres:{release}*")).collect(),
         volumes: vec!["/var/lib/postgresql/data".into()],
@@ -84,11 +86,21 @@ pub fn recipes() -> Vec<ImageSpec> {
     };
     let shell = ImageSpec { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
     let monitoring = [prometheus, prometheus_server, alertmanager, exporter];
-    [pause, redis, nats, older_postgres, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
+    newer_postgres
         .into_iter()
+        .chain([pause, redis, nats, older_postgres, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()])
         .chain(monitoring)
         .chain(uploaders::recipes())
         .collect()
+}
+
+fn versioned_postgres(postgres: &ImageSpec, release: u32) -> ImageSpec {
+    let mut recipe = postgres.clone();
+    recipe.images = vec![format!("postgres:{release}*")];
+    recipe.volumes = vec!["/var/lib/postgresql".into()];
+    recipe.env.push(("PG_MAJOR".into(), release.to_string()));
+    recipe.env.push(("PGDATA".into(), format!("/var/lib/postgresql/{release}/docker")));
+    recipe
 }
 
 fn tool(program: &str, name: &str) -> ImageSpec {

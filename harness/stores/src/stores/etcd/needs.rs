@@ -15,6 +15,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         program: "etcd",
         peer_ports: Vec::from_iter(peers),
         siblings: if peers.is_some() { Siblings::Voting } else { Siblings::Unrelated },
+        former_directory: None,
         directory: stated
             .directory("data-dir|ETCD_DATA_DIR", usual_directory(server, "/default.etcd", &["/bitnami/etcd/data"])),
         ..Needs::default()

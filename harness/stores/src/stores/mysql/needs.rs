@@ -19,6 +19,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
             false => Some(port),
         }),
         siblings: if is_galera { Siblings::Voting } else { Siblings::Unrelated },
+        former_directory: None,
         directory: stated.directory(
             "datadir",
             usual_directory(server, "/var/lib/mysql", &["/bitnami/mysql/data", "/bitnami/mariadb/data"]),

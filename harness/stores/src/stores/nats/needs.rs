@@ -27,6 +27,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: None,
         shutdown: lame_duck(server, &stated).map(|time| (time, "lame_duck_duration")),
+        former_directory: None,
         directory: stated
             .directory("store_dir|sd", "/tmp/nats")
             .filter(|_| has_streams)

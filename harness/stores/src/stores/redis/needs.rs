@@ -49,6 +49,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
         },
         follows: address_after(&stated, "(?:replicaof|slaveof)"),
         shutdown: timeout.map(|seconds| (Duration::from_secs(seconds), "shutdown-timeout")),
+        former_directory: None,
         directory: directory(server, &stated),
     })
 }

@@ -3,6 +3,19 @@
 case "${1:-}" in -*) set -- postgres "$@" ;; esac
 [ "$1" = postgres ] || exec "$@"
 export PGDATA="${PGDATA:-/var/lib/postgresql/data}"
+# From release 18 on, the image does not start an empty database beside a volume or data that it would not use.
+if [ "$PGDATA" = "/var/lib/postgresql/${PG_MAJOR:-}/docker" ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
+  for earlier in /var/lib/postgresql /var/lib/postgresql/data /var/lib/postgresql/*/docker; do
+    if [ -s "$earlier/PG_VERSION" ]; then
+      echo "error: postgres:$PG_MAJOR keeps its data in $PGDATA; the data in $earlier needs pg_upgrade" >&2
+      exit 1
+    fi
+  done
+  if cut -d ' ' -f 5 /proc/self/mountinfo | grep -qx /var/lib/postgresql/data; then
+    echo "error: postgres:$PG_MAJOR does not use a volume at /var/lib/postgresql/data; mount it at /var/lib/postgresql" >&2
+    exit 1
+  fi
+fi
 mkdir -p "$PGDATA" || exit 1
 as_postgres=
 if [ "$(id -u)" = 0 ]; then
