@@ -29,17 +29,8 @@ const PACKAGES: &[(&str, &str)] = &[
 /// The lock file that is held during an installation. Gauntlet itself uses the same file when it installs packages.
 const LOCK: &str = "/run/lock/gauntlet-apt";
 
-/// Installs the package `$1`. A temporary `policy-rc.d` keeps the package's services from starting. If that file is
-/// left behind, `gauntlet clean` recognises it by the comment in it.
-const INSTALL: &str = r#"
-policy=/usr/sbin/policy-rc.d
-if [ ! -e $policy ]; then
-  trap 'rm -f $policy' EXIT
-  printf '%s\n' '#!/bin/sh' '# made by gauntlet while it installs packages' 'exit 101' > $policy
-  chmod 755 $policy
-fi
-apt-get update
-DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o DPkg::Lock::Timeout=600 "$1""#;
+/// The script with which Gauntlet installs packages. It leaves their services off.
+const INSTALL: &str = include_str!("../../programs/src/source/apt-install.sh");
 
 /// Installs a program unless the machine has it.
 ///
@@ -62,7 +53,7 @@ fn install_if_missing(name: &str, package: &str) -> io::Result<()> {
     if is_installed(name) {
         return Ok(());
     }
-    let output = Command::new("sh").args(["-euc", INSTALL, "sh", package]).output()?;
+    let output = Command::new("sh").args(["-c", INSTALL, "sh", "-o", "DPkg::Lock::Timeout=600", package]).output()?;
     if output.status.success() { Ok(()) } else { Err(io::Error::other(String::from_utf8_lossy(&output.stderr))) }
 }
 

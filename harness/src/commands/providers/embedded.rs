@@ -108,8 +108,5 @@ async fn clean_embedded(provider: &Embedded) -> Cleaned {
     let (clusters, errors) = provider.clean_dead();
     cleaned.done.extend(clusters.into_iter().map(|id| format!("removed what was left of cluster {id}")));
     cleaned.errors.extend(errors);
-    if host::apt::remove_stale_policy() {
-        cleaned.done.push("removed the policy that kept package services from starting".to_owned());
-    }
     cleaned
 }
