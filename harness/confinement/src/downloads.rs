@@ -1,6 +1,8 @@
-//! Decides whether renderers may download charts and bases, and lists the files and environment variables that
-//! downloads need.
+//! Decides whether renderers may download charts and bases, and lists the servers, files and environment
+//! variables that downloads need.
 
+use crate::destinations::{NOT_PUBLIC, Server, name_servers};
+use parking_lot::Mutex;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
@@ -23,7 +25,17 @@ const FILES: [&str; 10] = [
 /// The variables that name further certificate authorities.
 const CA_VARIABLES: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
 
-const PROXY_VARIABLES: [&str; 6] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
+const PROXY_VARIABLES: [&str; 4] = ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"];
+
+const NO_PROXY_VARIABLES: [&str; 2] = ["NO_PROXY", "no_proxy"];
+
+static ALLOWED: Mutex<Vec<Server>> = Mutex::new(Vec::new());
+
+/// Allows downloads from a server that the user has named, even if its address is not public. **Never allow a server
+/// that was read from a repository.**
+pub fn allow(server: Server) {
+    ALLOWED.lock().push(server);
+}
 
 /// Whether downloads are allowed. They are, unless the user has set the environment variable [`VARIABLE`] to `never`.
 pub fn are_allowed() -> bool {
@@ -36,6 +48,20 @@ pub(crate) fn files() -> Vec<PathBuf> {
     FILES.into_iter().map(PathBuf::from).chain(ca_paths).collect()
 }
 
+/// The servers that any download may use: those that the user has allowed, the user's proxies, and those of DNS.
+pub(crate) fn servers() -> Vec<Server> {
+    let proxies = PROXY_VARIABLES.into_iter().filter_map(|name| std::env::var(name).ok()?.parse().ok());
+    ALLOWED.lock().iter().cloned().chain(proxies).chain(name_servers()).collect()
+}
+
 pub(crate) fn variables() -> impl Iterator<Item = (&'static str, OsString)> {
-    CA_VARIABLES.into_iter().chain(PROXY_VARIABLES).filter_map(|name| Some((name, std::env::var_os(name)?)))
+    let passed = CA_VARIABLES.into_iter().chain(PROXY_VARIABLES);
+    let passed = passed.filter_map(|name| Some((name, std::env::var_os(name)?)));
+    // A URL with an address that is not public bypasses the proxy, which would fetch it unchecked.
+    let exceptions = NO_PROXY_VARIABLES.map(|name| {
+        let mut entries = Vec::from_iter(std::env::var(name));
+        entries.extend(NOT_PUBLIC.map(|(range, _)| range.to_owned()));
+        (name, entries.join(",").into())
+    });
+    passed.chain(exceptions)
 }

@@ -2,9 +2,11 @@
 //!
 //! Only two kinds of paths are granted: paths that the user has named, and temporary directories that Gauntlet has
 //! filled. **Never grant a path that was read from a repository.** A grant never covers a `.git` below the granted
-//! path.
+//! path, and the grant of a repository does not cover the files that git ignores.
 
+use crate::ignored;
 use crate::repository::{GIT, enclosing_root, repository_of, repository_of_symlink};
+use crate::withheld::{Withheld, announce};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use parking_lot::Mutex;
@@ -19,39 +21,86 @@ use tempfile::TempDir;
 
 static GRANTS: Mutex<Vec<Arc<Grant>>> = Mutex::new(Vec::new());
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    /// What a clean clone would have, and uncommitted work.
+    WithoutIgnored,
+    Whole,
+}
+
 struct Grant {
     /// The granted path, with symlinks resolved.
     path: PathBuf,
-    /// Each `.git` below the path. The search is done only once, since a repository can be large.
+    extent: Extent,
+    /// The paths below it that the grant does not cover. They are searched only once, since a repository can be large.
     hidden: OnceLock<BTreeSet<PathBuf>>,
 }
 
-fn grant(path: PathBuf) {
+impl Grant {
+    fn new(path: PathBuf, extent: Extent) -> Self {
+        Self { path, extent, hidden: OnceLock::new() }
+    }
+
+    fn check(&self, resolved: &Path) -> Result<(), Withheld> {
+        if !is_beneath(resolved, &self.path) {
+            return Err(Withheld::Outside);
+        }
+        if self.extent == Extent::Whole {
+            return Ok(());
+        }
+        let mut ancestors: Vec<&Path> = resolved.ancestors().take_while(|path| path.starts_with(&self.path)).collect();
+        ancestors.reverse();
+        for checkout in ancestors.iter().filter(|path| path.join(GIT).exists()) {
+            let unknown = |why| Withheld::Unknown { checkout: checkout.to_path_buf(), why };
+            let ignored = ignored::in_checkout(checkout).map_err(unknown)?;
+            if let Some(outermost) = ancestors.iter().find(|path| ignored.contains(**path)) {
+                return Err(Withheld::Ignored(outermost.to_path_buf()));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn grant(path: PathBuf, extent: Extent) {
     let mut grants = GRANTS.lock();
-    if grants.iter().all(|known| known.path != path) {
-        grants.push(Arc::new(Grant { path, hidden: OnceLock::new() }));
+    if !grants.iter().any(|known| known.path == path && known.extent == extent) {
+        grants.push(Arc::new(Grant::new(path, extent)));
     }
 }
 
 /// Grants [the repository](repository_of) that contains a deployment which the user has named. If the path does not
 /// exist, nothing is granted, and the error is reported later, when the path is read.
+///
+/// If git ignores the named path, as it does the output of a build, the ignored file or directory is granted too.
 pub fn allow_repository(named_path: &Path) {
-    repository_of(named_path).into_iter().for_each(grant);
+    let Some(repository) = repository_of(named_path) else { return };
+    grant(repository, Extent::WithoutIgnored);
+    // The user has not named what a symlink of the repository leads to.
+    let is_named_directly = repository_of_symlink(named_path).is_none();
+    if let Ok(target) = Target::new(named_path)
+        && let Err(Withheld::Ignored(ignored)) = check(&target.path)
+        && is_named_directly
+    {
+        grant(ignored, Extent::Whole);
+    }
 }
 
 /// Grants the repository that contains the working directory, if there is one. This is used if the manifests come from
 /// standard input.
 pub fn allow_working_directory() {
     let enclosing_repository = || enclosing_root(&std::env::current_dir().ok()?);
-    repository_of_symlink(Path::new(".")).or_else(enclosing_repository).into_iter().for_each(grant);
+    if let Some(repository) = repository_of_symlink(Path::new(".")).or_else(enclosing_repository) {
+        grant(repository, Extent::WithoutIgnored);
+    }
 }
 
-/// Grants one file, pipe or directory that the user has named, such as a values file. If the path goes through a
-/// symlink in a repository, it is granted only if it stays inside that repository.
+/// Grants one file, pipe or directory that the user has named, such as a values file, even if git ignores it. If the
+/// path goes through a symlink in a repository, it is granted only if that repository may read the link's target.
 pub fn allow_path(named_path: &Path) {
     let Ok(target) = Target::new(named_path) else { return };
-    if repository_of_symlink(named_path).is_none_or(|repository| is_beneath(&target.path, &repository)) {
-        grant(target.path);
+    let covers_target = |repository| Grant::new(repository, Extent::WithoutIgnored).check(&target.path).is_ok();
+    if repository_of_symlink(named_path).is_none_or(covers_target) {
+        grant(target.path, Extent::Whole);
     }
 }
 
@@ -72,7 +121,26 @@ pub fn check_output(named_path: &Path) -> Result<(), Error> {
 
 /// Whether a path may be read. Its symlinks must already be resolved.
 pub fn is_readable(resolved: &Path) -> bool {
-    GRANTS.lock().iter().any(|grant| is_beneath(resolved, &grant.path))
+    check(resolved).is_ok()
+}
+
+/// Whether a path is withheld because git ignores it. The symlinks of its directory must already be resolved.
+pub fn is_ignored(path: &Path) -> bool {
+    matches!(check(path), Err(Withheld::Ignored(_)))
+}
+
+/// Checks that a grant covers a path whose symlinks are resolved.
+pub(crate) fn check(resolved: &Path) -> Result<(), Withheld> {
+    let grants = GRANTS.lock().clone();
+    let mut reason = Withheld::Outside;
+    for grant in grants {
+        match grant.check(resolved) {
+            Ok(()) => return Ok(()),
+            Err(Withheld::Outside) => {}
+            Err(closer) => reason = closer,
+        }
+    }
+    Err(reason)
 }
 
 fn is_beneath(path: &Path, top: &Path) -> bool {
@@ -100,40 +168,78 @@ impl Target {
     }
 }
 
-/// Returns the granted paths, and a list of files and subdirectories that covers the same paths except for each `.git`.
-/// The second list is needed because Landlock cannot deny a part of a directory that it allows.
+/// Returns the granted paths, and a list of files and subdirectories that covers the same paths except for what is
+/// withheld. The second list is needed because Landlock cannot deny a part of a directory that it allows.
 pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
     let all: Vec<Arc<Grant>> = GRANTS.lock().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
-    let trees = all.iter().flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path))));
+    let trees = all
+        .iter()
+        .flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path, grant.extent))));
     // Leave out symlinks, since a Landlock rule for a symlink would allow its target.
     let trees = trees.filter(|path| !path.is_symlink()).collect();
     (all.iter().map(|grant| grant.path.clone()).collect(), trees)
 }
 
-/// The fewest files, symlinks and subdirectories that together cover a directory, except for each `.git` in it.
-pub fn trees_without_git(directory: &Path) -> Vec<PathBuf> {
-    trees(directory, &hidden_in(directory))
+/// The fewest files, symlinks and subdirectories that together cover the readable parts of a directory, whose symlinks
+/// must be resolved. The user is told about the parts that git ignores.
+pub fn readable_trees(directory: &Path) -> Vec<PathBuf> {
+    let mut hidden = BTreeSet::new();
+    let mut unvisited = vec![directory.to_owned()];
+    let temporary = std::env::temp_dir().canonicalize().ok();
+    while let Some(directory) = unvisited.pop() {
+        for entry in listed(&directory) {
+            let path = entry.path();
+            match check(&path) {
+                Ok(()) if Some(&path) != temporary.as_ref() => {
+                    if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                        unvisited.push(path);
+                    }
+                }
+                // The user has allowed a part of an ignored directory.
+                Err(Withheld::Ignored(_)) if has_grant_below(&path) => unvisited.push(path),
+                Err(Withheld::Ignored(_)) => {
+                    announce(&path);
+                    hidden.insert(path);
+                }
+                _ => drop(hidden.insert(path)),
+            }
+        }
+    }
+    trees(directory, &hidden)
+}
+
+/// Whether a path below this directory has a grant of its own.
+pub(crate) fn has_grant_below(directory: &Path) -> bool {
+    GRANTS.lock().iter().any(|grant| grant.extent == Extent::Whole && is_beneath(&grant.path, directory))
 }
 
 fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
-    if hidden.contains(path) {
-        return vec![];
+    // Paths are ordered by their components, so those below a directory follow it at once.
+    match hidden.range(path.to_owned()..).next() {
+        Some(next) if next == path => vec![],
+        Some(next) if next.starts_with(path) => listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect(),
+        _ => vec![path.to_owned()],
     }
-    if !hidden.iter().any(|git| git.starts_with(path)) {
-        return vec![path.to_owned()];
-    }
-    listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect()
 }
 
-/// Returns the paths below `top` that must not be read. These are all `.git` entries, and the system's temporary
-/// directory if it is below `top`, since it holds the files of other programs.
-fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
-    let temporary = std::env::temp_dir().canonicalize().ok();
-    let mut hidden = BTreeSet::new();
+/// Returns the paths below `top` that a grant does not cover. These are all `.git` entries, what git ignores unless the
+/// grant is whole, and the system's temporary directory if it is below `top`, since it holds the files of other
+/// programs.
+fn hidden_in(top: &Path, extent: Extent) -> BTreeSet<PathBuf> {
+    let mut hidden = BTreeSet::from_iter(std::env::temp_dir().canonicalize().ok().filter(|path| path != top));
     let mut unvisited = vec![top.to_owned()];
     while let Some(directory) = unvisited.pop() {
+        if extent == Extent::WithoutIgnored && directory.join(GIT).exists() {
+            match ignored::in_checkout(&directory) {
+                Ok(ignored) => hidden.extend(ignored.iter().cloned()),
+                Err(_) => drop(hidden.insert(directory.clone())),
+            }
+        }
+        if hidden.contains(&directory) {
+            continue;
+        }
         for entry in listed(&directory) {
-            if entry.file_name().eq_ignore_ascii_case(GIT) || Some(entry.path()) == temporary {
+            if entry.file_name().eq_ignore_ascii_case(GIT) {
                 hidden.insert(entry.path());
             } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 unvisited.push(entry.path());
@@ -159,7 +265,7 @@ impl Scratch {
     /// No temporary directory can be created.
     pub fn new() -> Result<Self, Error> {
         let (directory, path) = private_directory()?;
-        grant(path.clone());
+        grant(path.clone(), Extent::Whole);
         Ok(Self { path, _directory: directory })
     }
 

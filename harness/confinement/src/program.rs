@@ -1,13 +1,17 @@
 //! Starts a program that interprets input, such as kustomize or Helm, confined by the kernel.
 
+use crate::destinations::{Destinations, Server};
 use crate::limits::{Exceeded, LIMITS};
 use crate::{downloads, grants, kernel, reader};
-use embedded_sandbox::{Network, Sandbox};
+use embedded_sandbox::{Network, Sandbox, connections};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
+use parking_lot::Mutex;
 use std::ffi::{OsStr, OsString};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
+use std::sync::Arc;
 use tempfile::TempDir;
 use tokio::process::Command;
 
@@ -32,6 +36,7 @@ pub struct Confined {
     name: String,
     program: PathBuf,
     sandbox: Sandbox,
+    destinations: Arc<Mutex<Destinations>>,
     variables: Vec<(&'static str, OsString)>,
     directory: PathBuf,
     home: PathBuf,
@@ -57,7 +62,16 @@ impl Confined {
             writable: vec![directory.clone()],
             ..Sandbox::default()
         };
-        Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], directory, home, _directory: temporary })
+        Ok(Self {
+            name: name.to_owned(),
+            program,
+            sandbox,
+            destinations: Arc::default(),
+            variables: vec![],
+            directory,
+            home,
+            _directory: temporary,
+        })
     }
 
     /// The program's working and temporary directory, which is deleted on drop.
@@ -97,18 +111,34 @@ impl Confined {
         self.reading(trees)
     }
 
-    /// Lets the program use the network, with the user's proxies, if downloads [are allowed](downloads::are_allowed).
+    /// Lets the program connect to public addresses and to the servers that the user has allowed, with the user's
+    /// proxies, if downloads [are allowed](downloads::are_allowed).
     pub fn with_downloads(mut self) -> Self {
         if !downloads::are_allowed() {
             return self;
         }
         self.sandbox.network = Network::Any;
         self.variables.extend(downloads::variables());
-        self.reading(downloads::files())
+        self.destinations.lock().is_public_allowed = true;
+        self.fetching_from(downloads::servers()).reading(downloads::files())
     }
 
-    /// Lets the program connect to one TCP port.
+    /// Lets the program's downloads reach further servers. Never pass one that was read from a repository.
+    pub fn fetching_from(self, servers: impl IntoIterator<Item = Server>) -> Self {
+        if downloads::are_allowed() {
+            self.destinations.lock().servers.extend(servers);
+        }
+        self
+    }
+
+    /// The error that names an address which the program was not allowed to download from, if there is one.
+    pub fn refused_download(&self) -> Option<Error> {
+        self.destinations.lock().refusal()
+    }
+
+    /// Lets the program connect to one TCP port on 127.0.0.1.
     pub fn with_port(mut self, port: u16) -> Self {
+        self.destinations.lock().servers.push(SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into());
         if self.sandbox.network != Network::Any {
             self.sandbox.network = Network::Port(port);
         }
@@ -142,28 +172,47 @@ impl Confined {
     /// # Errors
     /// The kernel refuses a rule.
     pub fn command(&self) -> Result<Command, Error> {
-        kernel::warn_if_unconfined(self.sandbox.network);
         let mut command = Command::new(&self.program);
         command.current_dir(&self.directory).stdin(Stdio::null()).kill_on_drop(true);
         command.env_clear().env("PATH", COMMANDS.join(":")).env("HOME", &self.home).env("TMPDIR", &self.directory);
         command.envs(["XDG_CACHE_HOME", "KUBECACHEDIR"].map(|name| (name, self.directory.join("cache"))));
         command.envs(ENVIRONMENT).envs(self.variables.iter().cloned());
         LIMITS.impose(&mut command);
-        self.sandbox.confine(command.as_std_mut()).with_context(|| format!("cannot confine {}", self.name))?;
+        let doing = || format!("cannot confine {}", self.name);
+        self.supervise_connections(&mut command).with_context(doing)?;
+        self.sandbox.confine(command.as_std_mut()).with_context(doing)?;
         Ok(command)
+    }
+
+    fn supervise_connections(&self, command: &mut Command) -> std::io::Result<()> {
+        if self.sandbox.network == Network::None {
+            kernel::warn_if_unconfined(Network::None);
+            return Ok(());
+        }
+        kernel::warn_if_unsupervised();
+        if !connections::can_supervise() {
+            return Ok(());
+        }
+        let destinations = self.destinations.clone();
+        connections::supervise(command.as_std_mut(), move |address| destinations.lock().admit(address))
     }
 
     /// Runs the program to completion, or kills it when it exceeds the limit of time, memory or output.
     ///
     /// # Errors
-    /// The program could not be started, or its output cannot be read.
+    /// The program could not be started, or its output cannot be read, or it has failed after a
+    /// [refused download](Self::refused_download).
     pub async fn output(
         &self,
         arguments: impl IntoIterator<Item: AsRef<OsStr>>,
     ) -> Result<Result<Output, Exceeded>, Error> {
         let mut command = self.command()?;
         command.args(arguments);
-        LIMITS.output(command).await.with_context(|| format!("cannot run {}", self.name))
+        let ended = LIMITS.output(command).await.with_context(|| format!("cannot run {}", self.name))?;
+        match (ended, self.refused_download()) {
+            (Ok(output), Some(refusal)) if !output.status.success() => Err(refusal),
+            (ended, _) => Ok(ended),
+        }
     }
 }
 

@@ -1,8 +1,9 @@
 //! Opens input files. The kernel first resolves a path with all its symlinks, and access is then checked for the
 //! resulting file.
 
-use crate::grants::{Target, is_readable};
+use crate::grants::{Target, check, has_grant_below, is_ignored};
 use crate::limits::TEXT_MIB;
+use crate::withheld::{Withheld, announce};
 use gauntlet_core::Error;
 use std::fmt::Display;
 use std::fs::File;
@@ -13,22 +14,16 @@ fn unreadable(name: impl Display, why: impl Display) -> Error {
     Error::input(format!("cannot read {name}: {why}"))
 }
 
-/// The error for a path that is not [granted](crate::grants).
-pub fn outside(name: impl Display) -> Error {
-    unreadable(name, "it leads outside of the repository, or into .git").hint(
-        "if you trust the input, allow its real path with --allow-read; without .git, the working directory is the top",
-    )
-}
-
 fn granted(path: &Path) -> Result<Target, Error> {
     let target = Target::new(path).map_err(|error| unreadable(path.display(), error))?;
-    if is_readable(&target.path) { Ok(target) } else { Err(outside(path.display())) }
+    check(&target.path).map_err(|withheld| withheld.error(path.display()))?;
+    Ok(target)
 }
 
 /// The absolute path, with links resolved.
 ///
 /// # Errors
-/// The path does not exist, or is [`outside`].
+/// The path does not exist, or is not [granted](crate::grants).
 pub fn resolve(path: &Path) -> Result<PathBuf, Error> {
     granted(path).map(|target| target.path)
 }
@@ -41,16 +36,40 @@ pub fn open(path: &Path) -> Result<File, Error> {
     File::open(granted(path)?.handle()).map_err(|error| unreadable(path.display(), error))
 }
 
-/// The paths in a directory, sorted.
+/// The paths in a directory, sorted. As in a clean clone, those that git ignores are missing. The user is told about
+/// each of these that could be a manifest or hold some.
 ///
 /// # Errors
 /// As [`open`].
 pub fn entries(directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let listed = std::fs::read_dir(granted(directory)?.handle());
-    let paths = listed.and_then(|listed| listed.map(|entry| Ok(directory.join(entry?.file_name()))).collect());
-    let mut paths: Vec<PathBuf> = paths.map_err(|error| unreadable(directory.display(), error))?;
+    let target = Target::new(directory).map_err(|error| unreadable(directory.display(), error))?;
+    match check(&target.path) {
+        Err(Withheld::Ignored(_)) if has_grant_below(&target.path) => {}
+        checked => checked.map_err(|withheld| withheld.error(directory.display()))?,
+    }
+    let mut paths = Vec::new();
+    for entry in std::fs::read_dir(target.handle()).map_err(|error| unreadable(directory.display(), error))? {
+        let name = entry.map_err(|error| unreadable(directory.display(), error))?.file_name();
+        let resolved = target.path.join(&name);
+        if !is_ignored(&resolved) || has_grant_below(&resolved) {
+            paths.push(directory.join(name));
+        } else if may_hold_manifests(&resolved) {
+            announce(&resolved);
+        }
+    }
     paths.sort();
     Ok(paths)
+}
+
+/// Whether a path is a YAML or JSON file, or a directory that has one.
+fn may_hold_manifests(path: &Path) -> bool {
+    let is_manifest = |file: &Path| {
+        let extension = file.extension().unwrap_or_default();
+        ["yaml", "yml", "json"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+    };
+    let is_visible = |entry: &std::fs::DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
+    let mut inner = std::fs::read_dir(path).into_iter().flatten().flatten().filter(is_visible);
+    is_manifest(path) || inner.any(|entry| is_manifest(&entry.path()))
 }
 
 /// The content of a regular file.
@@ -64,7 +83,7 @@ pub fn bytes_of(path: &Path) -> Result<Vec<u8>, Error> {
 /// As [`bytes_of`], but the file must be below `top`, regardless of the granted paths.
 pub(crate) fn bytes_beneath(top: &Path, path: &Path) -> Result<Vec<u8>, Error> {
     let target = Target::new(path).map_err(|error| unreadable(path.display(), error))?;
-    if target.path.starts_with(top) { content(path, &target) } else { Err(outside(path.display())) }
+    if target.path.starts_with(top) { content(path, &target) } else { Err(Withheld::Outside.error(path.display())) }
 }
 
 fn content(path: &Path, target: &Target) -> Result<Vec<u8>, Error> {
@@ -111,13 +130,13 @@ fn decoded(bytes: Vec<u8>) -> Option<String> {
     String::from_utf16(&units?).ok()
 }
 
-/// Searches a renderer's error message for a path that the sandbox has denied access to. This only improves the
-/// message, and is not a security check.
-pub fn denied_in(message: &str) -> Option<&Path> {
+/// Searches a renderer's error message for a path that the sandbox has denied access to, and returns the error
+/// that says why. This only improves the message, and is not a security check.
+pub fn denied_in(message: &str) -> Option<Error> {
     // Kustomize reports an unreadable base as a directory without a kustomization.
     let is_denial = ["permission denied", "unable to find one of"].iter().any(|part| message.contains(part));
     let words = message.split([' ', '\n', '\'', '"', ':']).filter(|word| is_denial && word.starts_with('/'));
-    words.map(Path::new).rfind(|path| Target::new(path).is_ok_and(|target| !is_readable(&target.path)))
+    words.rev().find_map(|word| Some(check(&Target::new(Path::new(word)).ok()?.path).err()?.error(word)))
 }
 
 #[cfg(test)]

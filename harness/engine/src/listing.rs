@@ -10,8 +10,8 @@ use std::path::Path;
 /// uses a mutant, the digest of the rendered manifests identifies that mutant.
 const MUTANTS: &str = "mutants";
 
-/// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants and
-/// the report directories of earlier runs are left out.
+/// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants, files
+/// that git ignores and the report directories of earlier runs are left out.
 ///
 /// # Errors
 /// The directory cannot be read.
@@ -21,7 +21,8 @@ pub fn checksums(system: &Path) -> Result<String, Error> {
         // A deployment without a contract has no directory: the digest of the rendered manifests suffices.
         return Ok(digest::listing(&files));
     }
-    collect(system, "", &mut files)?;
+    let system = system.canonicalize().with_context(|| format!("cannot read {}", system.display()))?;
+    collect(&system, "", &mut files)?;
     Ok(digest::listing(&files))
 }
 
@@ -32,7 +33,7 @@ fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>)
         let name = entry.file_name().to_string_lossy().into_owned();
         let path = entry.path();
         let relative = format!("{within}{name}");
-        if name.starts_with('.') || relative == MUTANTS {
+        if name.starts_with('.') || relative == MUTANTS || gauntlet_confinement::grants::is_ignored(&path) {
             continue;
         }
         let kind = entry.file_type().with_context(doing)?;

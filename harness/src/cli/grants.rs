@@ -2,8 +2,9 @@
 //! granted. Access to the directory of a contract is granted later, when the contract is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
+use gauntlet_cluster::chart::is_remote;
 use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
-use gauntlet_confinement::kernel;
+use gauntlet_confinement::{downloads, kernel};
 use gauntlet_core::Error;
 use std::path::Path;
 
@@ -57,6 +58,10 @@ fn allow_input(path: &Path) {
     match path.canonicalize() {
         _ if path == Path::new("-") => allow_working_directory(),
         Ok(_) => allow_repository(path),
+        // The URL of a chart names its server.
+        Err(_) if is_remote(path) && path.to_string_lossy().contains("://") => {
+            path.to_string_lossy().parse().into_iter().for_each(downloads::allow);
+        }
         // The input may be a pipe, which has no canonical path.
         Err(_) => allow_path(path),
     }
@@ -64,6 +69,7 @@ fn allow_input(path: &Path) {
 
 fn grant_options(chart: &ChartArgs, render: &RenderArgs) -> Result<(), Error> {
     chart.values.iter().for_each(|file| allow_path(file));
+    render.allow_fetch.iter().cloned().for_each(downloads::allow);
     for path in &render.allow_read {
         allow_path(path);
         gauntlet_confinement::resolve(path).map_err(|error| Error::input(error.message).doing("--allow-read"))?;

@@ -211,9 +211,15 @@ pub struct RenderArgs {
     )]
     pub load_restrictor: Option<String>,
 
-    /// Let the manifests refer to this file or directory outside their repository (can be repeated)
+    /// Let the manifests refer to this file or directory although it is outside their repository, or git ignores it
+    /// (can be repeated)
     #[arg(long, value_name = "PATH", hide_short_help = true)]
     pub allow_read: Vec<PathBuf>,
+
+    /// Let kustomize and Helm fetch from this server although its address is loopback, link-local or private (can be
+    /// repeated)
+    #[arg(long, value_name = "HOST[:PORT]", hide_short_help = true)]
+    pub allow_fetch: Vec<gauntlet_confinement::Server>,
 
     /// Fail instead of warning if the kernel cannot restrict kustomize and Helm to the files of the repository
     #[arg(long, hide_short_help = true)]

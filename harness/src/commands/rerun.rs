@@ -70,6 +70,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     argv.options("--api-versions", &arguments.chart.api_versions);
     argv.options("--load-restrictor", &arguments.render.load_restrictor);
     argv.options("--allow-read", arguments.render.allow_read.iter().map(|path| path.display()));
+    argv.options("--allow-fetch", &arguments.render.allow_fetch);
     argv.flag("--require-confinement", arguments.render.require_confinement);
     argv.options("--namespace", &arguments.namespace);
     argv.options("--overlay", overlay);

@@ -1,23 +1,13 @@
 //! Checks out a git revision into a temporary directory. The repository is only read: its index, work tree and
 //! references stay as they are, and none of its hooks runs.
 
+use gauntlet_confinement::git::command as git;
 use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::Error;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-
-/// Git settings that override the repository's own, so that git neither runs programs from the repository, nor writes
-/// to it, nor leaves files out of the checkout.
-const SWITCHED_OFF: [&str; 6] = [
-    "safe.bareRepository=explicit",
-    "core.hooksPath=/dev/null",
-    "core.fsmonitor=false",
-    "core.splitIndex=false",
-    "core.sparseCheckout=false",
-    "submodule.recurse=false",
-];
+use std::process::Command;
 
 /// A temporary copy of a revision, deleted on drop. It has the whole tree, since overlays and charts refer to
 /// neighbouring directories.
@@ -102,19 +92,6 @@ fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
         format!("the repository {} has no such revision; a shallow clone must fetch it first", root.display())
     })?;
     Ok((root, commit))
-}
-
-fn git(directory: &Path) -> Command {
-    let mut command = Command::new("git");
-    command.current_dir(directory).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
-    // Gauntlet may be started from a git hook. `GIT_DIR` and `GIT_WORK_TREE` are then set, and would override
-    // `directory`.
-    command
-        .env_remove("GIT_DIR")
-        .env_remove("GIT_WORK_TREE")
-        .env("GIT_LFS_SKIP_SMUDGE", "1")
-        .env("GIT_NO_LAZY_FETCH", "1");
-    command
 }
 
 fn output(command: &mut Command) -> Result<String, String> {

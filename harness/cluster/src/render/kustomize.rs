@@ -3,7 +3,7 @@
 use super::references::{References, is_address};
 use super::tools::Tool;
 use super::{NotRendered, Rendered, Renderer, downloads, git, helm_charts, parse};
-use gauntlet_confinement::{Confined, denied_in, outside};
+use gauntlet_confinement::{Confined, denied_in};
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::{Error, suggest};
 use std::ffi::OsStr;
@@ -47,7 +47,8 @@ fn confined(program: &str) -> Result<Confined, Error> {
 async fn run([program, verb, restrictor]: [&str; 3], overlay: &Path) -> Result<Output, NotRendered> {
     // A relative path could be taken for an option or a remote base.
     let path = gauntlet_confinement::resolve(overlay)?;
-    let ended = confined(program)?.output([OsStr::new(verb), OsStr::new(restrictor), path.as_os_str()]).await?;
+    let ended = confined(program)?.output([OsStr::new(verb), OsStr::new(restrictor), path.as_os_str()]).await;
+    let ended = ended.map_err(|error| error.doing(format!("{} does not render", overlay.display())))?;
     ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })
 }
 
@@ -61,8 +62,8 @@ fn failure(overlay: &Path, command: &str, stderr: &str) -> NotRendered {
     if let Some((address, why)) = fetch_failure(&message(stderr)) {
         return downloads::unavailable(address, why);
     }
-    if let Some(path) = denied_in(&message(stderr)) {
-        return outside(path.display()).doing(format!("{} does not render", overlay.display())).into();
+    if let Some(withheld) = denied_in(&message(stderr)) {
+        return withheld.doing(format!("{} does not render", overlay.display())).into();
     }
     let (why, advice) = reason(stderr);
     let error = Error::input(format!("{} does not render: {why}", overlay.display()));

@@ -2,6 +2,10 @@
 //! root or a user namespace. See <https://docs.kernel.org/userspace-api/landlock.html>.
 //!
 //! A confined program can still ask whether a path exists, and for its size, owner and times.
+//!
+//! [`connections`] additionally restricts the addresses that a program connects to.
+
+pub mod connections;
 
 use landlock::{
     ABI, Access, AccessFs, AccessNet, BitFlags, CompatLevel, Compatible, NetPort, Ruleset, RulesetAttr, RulesetCreated,

@@ -3,8 +3,8 @@
 use super::{CANARY, Checkout, output_of, pod};
 use std::process::Command;
 
-const LINT: &str = "lint . --rules-only";
-const CHART: (&str, &str) = ("Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
+pub(super) const LINT: &str = "lint . --rules-only";
+pub(super) const CHART: (&str, &str) = ("Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
 const OUTSIDE: &str = "outside of the repository";
 
 const FLUX: &str = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {name: app},
@@ -26,7 +26,7 @@ configMapGenerator: []
 
 /// A Helm template that tries to leak `file`. It uses the file's content as the name of a missing ConfigMap, which
 /// `lint` then prints.
-fn template_printing(file: &str) -> String {
+pub(super) fn template_printing(file: &str) -> String {
     pod(&format!("'{{{{ .Files.Get \"{file}\" | default \"nothing\" }}}}'"))
 }
 

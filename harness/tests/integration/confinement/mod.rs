@@ -1,8 +1,9 @@
 //! Tests that a hostile repository cannot read anything outside itself, and that ordinary repositories keep working.
 //!
-//! - `files`: what is read, written and executed; `network`: what is fetched
+//! - `files`: what is read, written and executed; `ignored`: files that git ignores; `network`: what is fetched
 
 mod files;
+mod ignored;
 mod network;
 
 use crate::support::{Place, ended};
@@ -84,5 +85,5 @@ fn output_of(command: &mut Command) -> String {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::concat([files::tests(), network::tests()])
+    live_test::concat([files::tests(), ignored::tests(), network::tests()])
 }

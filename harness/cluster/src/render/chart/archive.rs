@@ -3,8 +3,8 @@
 use super::{Remote, Settings, is_remote, metadata, only_file, output};
 use crate::render::NotRendered;
 use futures::future::BoxFuture;
-use gauntlet_confinement::grants::trees_without_git;
-use gauntlet_confinement::{Confined, bytes_of, denied_in, entries, outside, resolve, text_of};
+use gauntlet_confinement::grants::readable_trees;
+use gauntlet_confinement::{Confined, bytes_of, denied_in, entries, resolve, text_of};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Error, yaml};
@@ -72,12 +72,12 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
     })
 }
 
-/// Fills a directory with links to the parts of a chart. `.git` is left out, because Helm would try to pack it.
+/// Fills a directory with links to the parts of a chart. `.git` and what git ignores are left out.
 /// `charts` is a real directory, so that missing dependencies can be added to it.
 fn link(chart: &Path, directory: &Path) -> Result<(), Error> {
     let doing = || format!("cannot create links to {}", chart.display());
     std::fs::create_dir_all(directory.join("charts")).with_context(doing)?;
-    let mut parts = trees_without_git(chart);
+    let mut parts = readable_trees(chart);
     while let Some(part) = parts.pop() {
         let link = directory.join(part.strip_prefix(chart).unwrap_or(&part));
         if link.is_dir() {
@@ -96,10 +96,7 @@ async fn package(helm: &Confined, chart: &Path) -> Result<Vec<u8>, Error> {
     let arguments: Vec<OsString> = vec!["package".into(), "--destination=archive".into(), linked.clone().into()];
     let Err(error) = output(helm, arguments).await else { return only_file(helm, "archive") };
     let message = error.message.replace(&*linked.to_string_lossy(), &chart.to_string_lossy());
-    match denied_in(&message) {
-        Some(path) => Err(outside(path.display())),
-        None => Err(Error { message, ..error }),
-    }
+    Err(denied_in(&message).unwrap_or(Error { message, ..error }))
 }
 
 /// The chart's lock file; null if it has none.

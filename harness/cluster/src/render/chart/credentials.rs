@@ -17,18 +17,22 @@ const TLS_FILES: [&str; 3] = ["caFile", "certFile", "keyFile"];
 
 /// Prepares a Helm process that has network access and the user's credentials for fetching from `url`. Never use it to
 /// render templates, which must not see the credentials.
+///
+/// The process may reach the repositories that the user has added and a registry that the user has logged in to, even
+/// if their addresses are private.
 pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
     let mut helm = Confined::new("helm")?.with_downloads();
     if let Some(file) = repositories_file() {
         let known = repositories();
         let tls = list(&known, "repositories").flat_map(|known| TLS_FILES.map(|key| known[key].as_str()));
         let files = tls.flatten().map(PathBuf::from).chain([file.clone()]);
-        helm = helm.reading(files).with_variable("HELM_REPOSITORY_CONFIG", file);
+        let servers = list(&known, "repositories").filter_map(|known| known["url"].as_str()?.parse().ok());
+        helm = helm.fetching_from(servers).reading(files).with_variable("HELM_REPOSITORY_CONFIG", file);
     }
     let registry = url.strip_prefix("oci://").and_then(|rest| rest.split('/').next());
     if let Some(settings) = registry.filter(|_| downloads::are_allowed()).and_then(registry_settings) {
         let file = helm.write("registry.json", settings.to_string())?;
-        helm = helm.with_variable("HELM_REGISTRY_CONFIG", file);
+        helm = helm.fetching_from(url.parse()).with_variable("HELM_REGISTRY_CONFIG", file);
     }
     Ok(helm)
 }

@@ -48,7 +48,7 @@ impl Remote<'_> {
         let helm = writable.into_iter().fold(helm, Confined::writing);
         std::fs::create_dir(helm.directory().join("archive")).with_context(|| "cannot create a temporary directory")?;
         arguments.extend(["--".into(), name.into()]);
-        output(&helm, arguments).await.map_err(|error| self.unavailable(&error.message))?;
+        output(&helm, arguments).await.map_err(|error| self.failure(&helm, &error.message))?;
         Ok(helm)
     }
 
@@ -62,9 +62,16 @@ impl Remote<'_> {
         updated.map_err(|error| {
             // Helm reports an unreachable repository as a file that is missing from its cache.
             let has_no_index = error.message.contains("no cached repository");
-            self.unavailable(if has_no_index { "the repository gives no index" } else { &error.message })
+            self.failure(&helm, if has_no_index { "the repository gives no index" } else { &error.message })
         })?;
         Ok(only_file(&helm, "parent/charts")?)
+    }
+
+    fn failure(&self, helm: &Confined, why: &str) -> NotRendered {
+        match helm.refused_download() {
+            Some(refusal) => refusal.into(),
+            None => self.unavailable(why),
+        }
     }
 
     fn unavailable(&self, why: &str) -> NotRendered {

@@ -39,7 +39,7 @@ pub(super) async fn run(
         .with_variable("GAUNTLET_API_VERSIONS", chart::Discovery::new(None, api_versions).apis.join(","));
     let copy = mirror.path(&gauntlet_confinement::resolve(overlay)?);
     let options = [verb, restrictor, "--enable-helm", "--helm-command"].map(OsString::from);
-    let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await?;
+    let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await.map_err(failed)?;
     let output = ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })?;
     let with_original_paths =
         |text: &[u8]| String::from_utf8_lossy(text).trim().replace(&mirror.root().display().to_string(), "");

@@ -1,0 +1,82 @@
+//! Asks git which files of a checkout it ignores. A clean clone does not have them, and they often hold credentials.
+
+use crate::git;
+use crate::repository::GIT;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+const CHART: &str = "Chart.yaml";
+
+/// Why git cannot list the ignored files of a checkout.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Unknown {
+    #[error("git is not installed")]
+    NoGit,
+    #[error("git fails: {0}")]
+    Failed(String),
+}
+
+/// The ignored paths of one checkout. A directory stands for all that is below it.
+pub(crate) type Ignored = Result<Arc<BTreeSet<PathBuf>>, Unknown>;
+
+/// The ignored paths of the checkout whose top is `top`, without those of its submodules. Git is asked once.
+pub(crate) fn in_checkout(top: &Path) -> Ignored {
+    static ASKED: Mutex<BTreeMap<PathBuf, Ignored>> = Mutex::new(BTreeMap::new());
+    let ask = || match listed_by_git(top) {
+        Ok(paths) => Ok(Arc::new(paths.into_iter().flat_map(without_fetched_charts).collect())),
+        Err(_) if !has_rules(top) => Ok(Arc::default()),
+        Err(why) => Err(why),
+    };
+    ASKED.lock().entry(top.to_owned()).or_insert_with(ask).clone()
+}
+
+fn listed_by_git(top: &Path) -> Result<Vec<PathBuf>, Unknown> {
+    let mut command = git::command(top);
+    // With both directories named, git also answers for a checkout of another user, as is usual in a container.
+    command.arg("--git-dir").arg(top.join(GIT)).arg("--work-tree").arg(top);
+    command.args(["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"]);
+    let output = command.output().map_err(|_| Unknown::NoGit)?;
+    if !output.status.success() {
+        return Err(Unknown::Failed(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
+    }
+    let names = output.stdout.split(|byte| *byte == 0).filter(|name| !name.is_empty());
+    // Collecting the components drops the slash with which the name of a directory ends.
+    Ok(names.map(|name| top.join(OsStr::from_bytes(name)).components().collect()).collect())
+}
+
+/// Whether there is a `.gitignore` in or below a directory.
+fn has_rules(directory: &Path) -> bool {
+    directory.join(".gitignore").exists()
+        || entries(directory).any(|path| path.is_dir() && !path.is_symlink() && has_rules(&path))
+}
+
+/// Returns the parts of an ignored path that `helm dependency build` or kustomize has not fetched. Fetched charts stay
+/// readable: a clean clone would fetch the same, and this machine may be unable to.
+fn without_fetched_charts(ignored: PathBuf) -> Vec<PathBuf> {
+    if ignored.is_symlink() {
+        return vec![ignored];
+    }
+    if ignored.ends_with("charts") && ignored.is_dir() {
+        return entries(&ignored).filter(|entry| !is_fetched(entry)).collect();
+    }
+    if is_fetched(&ignored) { vec![] } else { vec![ignored] }
+}
+
+fn is_fetched(path: &Path) -> bool {
+    let Some(directory) = path.parent() else { return false };
+    if path.ends_with("Chart.lock") || path.ends_with("requirements.lock") {
+        return directory.join(CHART).is_file();
+    }
+    // Kustomize unpacks a chart into `charts/NAME`, or into `charts/NAME-VERSION/NAME`.
+    let is_unpacked = || path.join(CHART).is_file() || entries(path).any(|inner| inner.join(CHART).is_file());
+    directory.ends_with("charts") && (path.extension().is_some_and(|extension| extension == "tgz") || is_unpacked())
+}
+
+fn entries(directory: &Path) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path())
+}
