@@ -30,14 +30,28 @@ architecture() {
   esac
 }
 
-# Sets `as_root` to what precedes a command for this cluster. The environment has the credentials for registries, and sudo
-# would replace PATH. Without passwordless sudo, an embedded cluster is that of an ordinary user.
+# Runs its arguments with the variables that it reads from standard input, except those that say who the user is.
+# Bash cannot export every name, so `env` sets the others.
+# shellcheck disable=SC2016
+WITH_VARIABLES='
+  while IFS= read -r -d "" gauntlet_variable; do
+    case $gauntlet_variable in USER=* | LOGNAME=* | SUDO_*) continue ;; esac
+    export -- "$gauntlet_variable" 2> /dev/null || set -- "$gauntlet_variable" "$@"
+  done
+  exec env "$@" < /dev/null'
+
+# Sets `as_root` to what precedes a command for this cluster. Without passwordless sudo, an embedded cluster is that of
+# an ordinary user. The job's variables, such as proxies and credentials, reach the command on standard input: sudo-rs
+# ignores a bare --preserve-env, and sudo logs the values of the variables that such an option lists.
 choose_user() {
   as_root=()
   if [ "${CLUSTER-}" = embedded ] && [ "$(id -u)" != 0 ] && sudo --non-interactive true 2> /dev/null; then
-    as_root=(sudo --preserve-env env "PATH=$PATH" "HOME=$HOME")
+    as_root=(sudo bash -c "$WITH_VARIABLES" bash)
   fi
 }
+
+# Prints what a command that begins with `as_root` reads.
+variables() { if [ ${#as_root[@]} != 0 ]; then env --null; fi; }
 
 # Writes the command line to $work/arguments, and the decisions for the other steps to the outputs.
 plan() {
@@ -141,7 +155,7 @@ run() {
   output started true
   # A cancelled job signals only this shell, which passes the signal on so that Gauntlet removes its clusters.
   # Without `env`, a command in the background would ignore SIGINT.
-  env --default-signal=INT "${as_root[@]}" "$program" "${arguments[@]}" &
+  env --default-signal=INT "${as_root[@]}" "$program" "${arguments[@]}" < <(variables) &
   child=$!
   trap 'kill -INT "$child" || true' INT
   trap 'kill -TERM "$child" || true' TERM
@@ -183,7 +197,7 @@ clean() {
       sudo chown --recursive --from 0 "$(id -u):$(id -g)" -- "$directory"
     fi
   done
-  case $CLUSTER in embedded | kind) "${as_root[@]}" "$program" clean --cluster "$CLUSTER" ;; esac
+  case $CLUSTER in embedded | kind) "${as_root[@]}" "$program" clean --cluster "$CLUSTER" < <(variables) ;; esac
 }
 
 add_to_history() {

@@ -84,6 +84,27 @@ fn the_action_passes_its_arguments_unexpanded() {
     }
 }
 
+/// This `sudo` keeps no variable, whatever its options say, and logs its arguments.
+fn the_action_keeps_the_environment_of_the_job_under_any_sudo() {
+    let place = runner();
+    let script = r#"cd gauntlet/bin && rm sudo
+        printf '%s\n' '#!/bin/sh' 'echo "$@" >> sudo.log' 'while [ "${1#-}" != "$1" ]; do shift; done' \
+            'exec env -i PATH=/usr/bin:/bin USER=root "$@"' > sudo
+        printf '%s\n' '#!/bin/sh' 'echo 1001' > id
+        printf '%s\n' '#!/bin/bash' 'exec env' > gauntlet
+        chmod +x sudo id"#;
+    shell(&place, script);
+    assert_eq!(action_step(&place, "plan", &[]).code, 0);
+    for step in ["run", "clean"] {
+        let mut command = step_command(&place, step, &[]);
+        command.env("HOME", place.path("home")).env("USER", "runner");
+        command.env("REGISTRY_KEY", "two 'secret'\nlines").env("dashed-name", "$HOME");
+        let expected = ["REGISTRY_KEY=two 'secret'\nlines\n", "dashed-name=$HOME\n", "gauntlet/bin:", "USER=root\n"];
+        assert_says(&ended(command.output().unwrap()), 0, &expected);
+    }
+    assert!(!std::fs::read_to_string(place.path("sudo.log")).unwrap().contains("secret"));
+}
+
 fn the_action_refuses_invalid_inputs() {
     for wrong in [("args", "app 'open"), ("shard", "2"), ("command", "walk")] {
         assert_eq!(action_step(&runner(), "plan", &[wrong, ("args", "app")]).code, 2, "{wrong:?}");
@@ -195,6 +216,7 @@ fn other_actions_are_pinned_to_a_commit_with_the_version_in_a_comment() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_action_passes_its_arguments_unexpanded,
+        the_action_keeps_the_environment_of_the_job_under_any_sudo,
         the_action_refuses_invalid_inputs,
         the_action_refuses_a_report_directory_that_the_repository_has_prepared,
         the_history_of_the_action_drops_its_oldest_run,
