@@ -2,10 +2,12 @@
 //! with or without TLS. A bucket is created when a request first names it. The proxy itself stores nothing.
 //!
 //! - `authority`: issues a certificate for each host name
+//! - `copy`: copies a range of an object into a part of an upload, which the server cannot
 //! - `signature`: checks that a request is signed with keys from the deployment's Secrets
 //! - `translation`: converts requests into the style that the server accepts
 
 mod authority;
+mod copy;
 mod signature;
 mod translation;
 
@@ -102,7 +104,10 @@ async fn answer(State(gateway): State<Arc<Gateway>>, request: Request) -> Respon
 }
 
 fn refusal(status: StatusCode, code: &str) -> Response {
-    let body = format!("<Error><Code>{code}</Code><Message>{code}</Message></Error>");
+    xml(status, format!("<Error><Code>{code}</Code><Message>{code}</Message></Error>"))
+}
+
+fn xml(status: StatusCode, body: String) -> Response {
     (status, [("content-type", "application/xml")], body).into_response()
 }
 
@@ -130,13 +135,30 @@ impl Gateway {
             }
         }
         let is_setting = translation::is_about_setting(query);
+        let is_about_tags = !key.is_empty() && translation::has_parameter(query, "tagging");
+        let is_copy_of_part = head.headers.contains_key(copy::SOURCE) && translation::has_parameter(query, "uploadId");
         match head.method {
+            Method::GET if is_about_tags => self.tags(format!("{url}/{key}")).await,
+            Method::DELETE if is_about_tags => Ok(StatusCode::NO_CONTENT.into_response()),
+            Method::PUT if is_copy_of_part => {
+                copy::part(&self.client, self.args.server, &head.headers, &format!("{url}/{key}?{query}")).await
+            }
             // The bucket exists by now. Changes of settings are acknowledged and ignored.
             Method::PUT if is_setting || key.is_empty() => Ok(StatusCode::OK.into_response()),
             _ if is_setting => Ok(refusal(StatusCode::NOT_IMPLEMENTED, "NotImplemented")),
             _ if key.is_empty() => self.forward(&head, format!("{url}?{query}"), body).await,
             _ => self.forward(&head, format!("{url}/{key}?{query}"), body).await,
         }
+    }
+
+    /// Answers a request for the tags of the object at `url`. Tags are not kept, so an object has none.
+    async fn tags(&self, url: String) -> Result<Response> {
+        let object = self.client.head(url).send().await.context("the S3 server does not answer")?;
+        if object.status() == StatusCode::NOT_FOUND {
+            return Ok(refusal(StatusCode::NOT_FOUND, "NoSuchKey"));
+        }
+        object.error_for_status().context("cannot look for an object")?;
+        Ok(xml(StatusCode::OK, "<Tagging><TagSet></TagSet></Tagging>".to_owned()))
     }
 
     async fn forward(&self, head: &Parts, url: String, body: Bytes) -> Result<Response> {

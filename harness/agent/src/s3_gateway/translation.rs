@@ -35,6 +35,10 @@ pub fn is_about_setting(query: &str) -> bool {
     query.split('&').any(|parameter| SETTINGS.contains(&parameter.trim_end_matches('=')))
 }
 
+pub fn has_parameter(query: &str, name: &str) -> bool {
+    query.split('&').any(|parameter| parameter.split('=').next() == Some(name))
+}
+
 /// The content of a body in the encoding `aws-chunked`, without signatures and trailers. `None` if it is incomplete.
 pub fn unchunked(mut body: &[u8]) -> Option<Vec<u8>> {
     let mut content = Vec::new();
