@@ -50,6 +50,9 @@ impl<'a> Proxy<'a> {
         keys: Value,
     ) -> Result<Result<Self, String>, Error> {
         let mut nginx = agent_pod::container("nginx", IMAGE);
+        // The image's nginx has this file capability, and Linux refuses to execute such a file without it. The
+        // `restricted` Pod Security Standard allows it.
+        nginx["securityContext"]["capabilities"]["add"] = json!(["NET_BIND_SERVICE"]);
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
         let readiness_probe = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let settings = json!({"nginx.conf": configuration});
