@@ -13,7 +13,8 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use gauntlet_core::contract::objective::is_over_tls;
 use gauntlet_core::manifests::certificate::ServerCertificate;
-use http::Uri;
+use http::{Extensions, Uri};
+use hyper_util::client::legacy::{self, connect::HttpInfo};
 use hyper_util::rt::TokioIo;
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::WebPkiSupportedAlgorithms;
@@ -81,6 +82,23 @@ pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError 
         cause.downcast_ref().is_some_and(is_graceful_go_away)
             || cause.downcast_ref().is_some_and(hyper::Error::is_canceled)
     })
+}
+
+/// The local address of the connection that `error` reports as reset by the server, if that is what it reports.
+pub fn reset_connection(error: &reqwest::Error) -> Option<SocketAddr> {
+    let is_reset = |cause: &io::Error| cause.kind() == ErrorKind::ConnectionReset;
+    if !Chain::new(error).any(|cause| cause.downcast_ref().is_some_and(is_reset)) {
+        return None;
+    }
+    let connected = Chain::new(error).find_map(|cause| cause.downcast_ref::<legacy::Error>()?.connect_info())?;
+    let mut extras = Extensions::new();
+    connected.get_extras(&mut extras);
+    local_address(&extras)
+}
+
+/// The local address of the connection over which the response with these extensions came.
+pub fn local_address(extensions: &Extensions) -> Option<SocketAddr> {
+    extensions.get().map(HttpInfo::local_addr)
 }
 
 /// Like [`innermost`], but returns an error that [`is_refusal`] still recognizes.

@@ -15,7 +15,7 @@ use anyhow::{Chain, Result};
 use futures::TryFutureExt;
 use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use reqwest::redirect::Policy;
-use reqwest::{ClientBuilder, StatusCode};
+use reqwest::{ClientBuilder, StatusCode, Version};
 use tokio::net::TcpStream;
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, timeout};
@@ -27,7 +27,9 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::config::{Config, ServiceConfig};
-use super::connection::{HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, was_not_processed};
+use super::connection::{
+    HTTP1, HTTP2, Tls, address_of, host, innermost, is_refusal, local_address, reset_connection, was_not_processed,
+};
 use super::dns_query;
 use super::excerpt::excerpt;
 use super::recorder::{Completion, Recorder};
@@ -81,6 +83,8 @@ pub struct ServicesClient {
     tls: Tls,
     /// Reused gRPC channels, by URL.
     channels: Mutex<HashMap<String, Channel>>,
+    /// The local addresses of the kept HTTP/1.1 connections that have carried a response.
+    answered: Mutex<HashSet<SocketAddr>>,
     /// The suggested URLs ([`ServiceConfig::suggested_url`]) that have responded at least once without a server error.
     served: Mutex<HashSet<String>>,
     pause: Duration,
@@ -110,6 +114,7 @@ impl ServicesClient {
         };
         Ok(Self {
             channels: Mutex::default(),
+            answered: Mutex::default(),
             served: Mutex::default(),
             services: config.services.clone(),
             http1: HttpClients::new(|builder| timed(builder, HTTP1))?,
@@ -321,8 +326,8 @@ impl ServicesClient {
         }
     }
 
-    /// Sends an HTTP GET request. If a reused connection closes just as the request is sent, the request is sent once
-    /// more, as browsers and proxies do (RFC 9112, 9.3.1). No server can close an idle connection without that race.
+    /// Sends an HTTP GET request. If the server closes a reused connection that it takes to be idle, the request is
+    /// sent once more, as browsers and proxies do (RFC 9112, 9.3.1). No server can avoid that race.
     async fn get(&self, service: &ServiceConfig, reuses_connection: bool) -> Completion {
         let (clients, url) = match service.url.split_once("://") {
             Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),
@@ -332,14 +337,11 @@ impl ServicesClient {
         let send = |reuses_connection| with_header(clients.select(reuses_connection).get(&url), service).send();
         let begun = Instant::now();
         let answer = match send(reuses_connection).await {
-            Err(error)
-                if reuses_connection
-                    && !error.is_connect()
-                    && !error.is_timeout()
-                    && begun.elapsed() < CLOSE_RACE_WINDOW =>
-            {
-                // Retry over a new connection.
-                send(false).await
+            // Retry over a new connection.
+            Err(error) if reuses_connection && self.has_crossed_close(&error, begun.elapsed()) => send(false).await,
+            Ok(answer) if reuses_connection && answer.version() == Version::HTTP_11 => {
+                self.answered.lock().extend(local_address(answer.extensions()));
+                Ok(answer)
             }
             answer => answer,
         };
@@ -355,6 +357,19 @@ impl ServicesClient {
             // The request may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
         }
+    }
+
+    /// Whether a request that failed `after` this time was sent on a connection that the server closed as an idle one.
+    ///
+    /// A server that shuts down may stop reading long before it closes its connections. Its kernel then resets each one
+    /// with unread data (RFC 1122, 4.2.2.13). A server that has read a request and drops it ends the connection without
+    /// a reset. That distinction does not hold for HTTP/2, where the unread data may be that of another request.
+    fn has_crossed_close(&self, error: &reqwest::Error, after: Duration) -> bool {
+        if error.is_connect() || error.is_timeout() {
+            return false;
+        }
+        let was_unread = reset_connection(error).is_some_and(|address| self.answered.lock().remove(&address));
+        was_unread || after < CLOSE_RACE_WINDOW
     }
 
     /// Whether `status` is a server error from a suggested URL that has earlier responded without one. A suggested URL
@@ -584,6 +599,46 @@ mod tests {
                 axum::serve(bound, Router::new()).await.unwrap();
             });
             assert_eq!(client.get(&service, keeps).await.error.is_none(), keeps);
+            server.abort();
+        }
+    }
+
+    #[tokio::test]
+    async fn after_a_late_close_only_an_unread_request_on_a_used_connection_is_repeated() {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let read_request = async |stream: &mut TcpStream| {
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.unwrap());
+            }
+        };
+        for (is_used, is_read, expected) in [(true, false, true), (true, true, false), (false, false, false)] {
+            let client = ServicesClient::new(&Config { op_timeout_ms: PATIENT_MS, ..Config::default() }).unwrap();
+            let bound = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let service =
+                ServiceConfig { url: format!("http://{}", bound.local_addr().unwrap()), ..Default::default() };
+            let server = tokio::spawn(async move {
+                let (mut stream, _) = bound.accept().await.unwrap();
+                if is_used {
+                    read_request(&mut stream).await;
+                    stream.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await.unwrap();
+                }
+                stream.peek(&mut [0]).await.unwrap();
+                if is_read {
+                    read_request(&mut stream).await;
+                }
+                tokio::time::sleep(CLOSE_RACE_WINDOW).await;
+                drop(stream);
+                axum::serve(bound, Router::new()).await.unwrap();
+            });
+            if is_used {
+                assert_eq!(client.get(&service, true).await.error, None);
+                // Lets the connection return to the pool.
+                tokio::task::yield_now().await;
+            }
+            let error = client.get(&service, true).await.error;
+            assert_eq!(error.is_none(), expected, "used: {is_used}, read: {is_read}: {error:?}");
             server.abort();
         }
     }
