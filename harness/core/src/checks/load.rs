@@ -9,7 +9,7 @@ use super::input::{
     Consumer, Failures, Interruptions, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records,
     Refusals, Revisions, Transactions, Unavailability, Writes,
 };
-use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
+use crate::check::{CheckResult, Metric, Moment, Outcome, Unit};
 use crate::finding::Finding;
 use crate::quantile::quantile;
 use crate::timeline::{Loss, around, typical_failure};
@@ -497,8 +497,6 @@ impl Failures {
             .zip(lost.last())
             .and_then(|(first, last)| failure_in(history, self.group.as_ref(), *first..=*last));
         let finding = finding.example(example.filter(|_| is_failed));
-        let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
-        let finding = if in_short_bursts && is_planned { finding.hint(PRE_STOP_PAUSE) } else { finding };
         match lost.get(lost.len() / 2).filter(|_| is_failed) {
             Some(median_us) => self.check.failed(finding).at(median_us / 1000).with(metric),
             None if is_failed => self.check.failed(finding).with(metric),
@@ -506,14 +504,6 @@ impl Failures {
         }
     }
 }
-
-/// The hint for requests that were, or may have been, routed to terminating pods.
-pub const PRE_STOP_PAUSE: &str = "\
-Services send requests to a terminating pod for a second or more. Delay SIGTERM in each container that serves, \
-for longer than that and its slowest request, and keep terminationGracePeriodSeconds above the delay:
-  lifecycle:
-    preStop:
-      sleep: {seconds: 5}";
 
 /// How long a node may keep routing connections to a terminating pod, in microseconds: kube-proxy syncs its rules at
 /// most once a second (`minSyncPeriod`), and learns of the termination after the kubelet.

@@ -6,12 +6,16 @@ use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
-use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::manifests::{Manifest, hook, list, target_port};
 use gauntlet_core::{Situation, findings};
 use gauntlet_experiments::experiment::checks::termination::FailedWhileTerminating;
+use serde_json::Value;
 use std::collections::BTreeSet;
+
+/// The shortest pause that outlasts the routing of new connections to a terminating pod, in seconds.
+const SUFFICIENT_PAUSE: u64 = 2;
 
 findings! {
     StopsAllPods { workload: String, replicas: u64 } = "stops-all-pods"
@@ -23,7 +27,12 @@ findings! {
     NoPauseBeforeStop { container: String, workload: String } = "no-pause-before-stop"
         => format!(
             "the container {container} of {workload} has no preStop hook, so it gets its stop signal while its \
-             Service still sends it requests"
+             Service still sends it requests; delay the signal with `lifecycle: {{preStop: {{sleep: {{seconds: 5}}}}}}`"
+        );
+    HookWithoutPause { container: String, workload: String } = "hook-without-pause"
+        => format!(
+            "the preStop hook of the container {container} of {workload} may end, or stop the server, while its \
+             Service still sends it requests; let the hook begin with a sleep of 5 s"
         );
 }
 
@@ -80,17 +89,66 @@ pub(super) fn to_terminating_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> 
     if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
         return vec![];
     }
-    let cause_for = |server: &Workload<'_>| {
-        let serving = server
-            .containers()
-            .find(|container| container["ports"].is_array())
-            .or_else(|| server.containers().next())?;
-        let container = serving["name"].as_str()?.to_owned();
-        let workload = format!("{} {}", server.kind, server.name);
-        let field = container_field(server, serving, "lifecycle.preStop");
-        serving["lifecycle"]["preStop"]
-            .is_null()
-            .then(|| Cause::guess(NoPauseBeforeStop { container, workload }, field))
+    failed_check.workloads.iter().filter_map(|server| early_stop(server, failed_check.service)).collect()
+}
+
+/// Suggests that the container behind `service` stops too early, unless it is known to pause before it stops.
+fn early_stop(server: &Workload<'_>, service: Option<&Manifest>) -> Option<Cause> {
+    let serving = serving_container(server, service)?;
+    let container = serving["name"].as_str()?.to_owned();
+    let workload = format!("{} {}", server.kind, server.name);
+    let field = container_field(server, serving, "lifecycle.preStop");
+    let pre_stop = &serving["lifecycle"]["preStop"];
+    if pre_stop.is_null() {
+        return Some(Cause::guess(NoPauseBeforeStop { container, workload }, field));
+    }
+    let pauses = if pre_stop["sleep"].is_object() {
+        pre_stop["sleep"]["seconds"].as_u64().is_none_or(|seconds| seconds >= SUFFICIENT_PAUSE)
+    } else {
+        hook::sleep(pre_stop).is_some_and(|sleep| sleep.seconds >= SUFFICIENT_PAUSE)
     };
-    failed_check.workloads.iter().filter_map(cause_for).collect()
+    (!pauses).then(|| Cause::guess(HookWithoutPause { container, workload }, field))
+}
+
+/// The container that lists a target port of the Service, or else the first that lists any port, or else the first.
+fn serving_container<'a>(server: &Workload<'a>, service: Option<&Manifest>) -> Option<&'a Value> {
+    let with_port = |target: &Value| {
+        let is_target = |port: &Value| port["name"] == *target || port["containerPort"] == *target;
+        server.containers_and_sidecars().find(|container| list(container, "ports").any(is_target))
+    };
+    let mut targets = service.into_iter().flat_map(|service| list(&service.object["spec"], "ports")).map(target_port);
+    targets
+        .find_map(with_port)
+        .or_else(|| server.containers().find(|container| container["ports"].is_array()))
+        .or_else(|| server.containers().next())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_hook_is_asked_of_the_serving_container_only_if_that_has_none() {
+        let command = |script: &str| json!({"exec": {"command": ["sh", "-c", script]}});
+        for (pre_stop, expected) in [
+            (Value::Null, Some("container web of Deployment shop has no preStop hook")),
+            (json!({"sleep": {"seconds": 5}}), None),
+            (command("sleep 10; nginx -s quit"), None),
+            (json!({"sleep": {"seconds": 1}}), Some("may end, or stop the server")),
+            (command("nginx -s quit"), Some("may end, or stop the server")),
+        ] {
+            let exporter = json!({"name": "exporter", "ports": [{"containerPort": 9100}]});
+            let web = json!({"name": "web", "ports": [{"containerPort": 80}], "lifecycle": {"preStop": pre_stop}});
+            let manifests = Manifest::rendered(&[
+                json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "shop"},
+                    "spec": {"template": {"spec": {"containers": [exporter, web]}}}}),
+                json!({"apiVersion": "v1", "kind": "Service", "spec": {"ports": [{"port": 80}]}}),
+            ]);
+            let cause = early_stop(&Workload::from_manifest(&manifests[0]).unwrap(), Some(&manifests[1]));
+            let message = cause.and_then(|cause| cause.finding).map(|finding| finding.message);
+            assert_eq!(message.is_some(), expected.is_some(), "{pre_stop}: {message:?}");
+            assert!(message.unwrap_or_default().contains(expected.unwrap_or_default()), "{pre_stop}");
+        }
+    }
 }

@@ -2,7 +2,6 @@
 //! I/O.
 
 use gauntlet_core::checks::answers::why_late;
-use gauntlet_core::checks::load::PRE_STOP_PAUSE;
 use gauntlet_core::{Check, CheckResult, Finding, check_kinds, findings};
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
 use serde::{Deserialize, Serialize};
@@ -78,7 +77,7 @@ fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> Chec
             let was_refused = failed.outcome == Outcome::Refused;
             let error = failed.error.clone().unwrap_or_default();
             let finding = Finding::from(FailedWhileTerminating { pod, was_refused, error });
-            check.failed(finding.hint(PRE_STOP_PAUSE)).at(failed.invoked.wall_us.max(begun_us) / 1000)
+            check.failed(finding).at(failed.invoked.wall_us.max(begun_us) / 1000)
         }
         None if requests > 0 => check.passed(AnsweredWhileTerminating { pod, requests }),
         _ => check.skipped(NoDirectAnswers { pod }),
