@@ -33,7 +33,12 @@ fn packed(files: &Files) -> io::Result<Vec<u8>> {
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), flate2::Compression::fast()));
     for (path, bytes) in files {
         let mut header = tar::Header::new_gnu();
-        header.set_mode(0o644);
+        if path.ends_with('/') {
+            header.set_entry_type(tar::EntryType::Directory);
+            header.set_mode(0o700);
+        } else {
+            header.set_mode(0o644);
+        }
         header.set_size(bytes.len() as u64);
         archive.append_data(&mut header, path, bytes.as_slice())?;
     }

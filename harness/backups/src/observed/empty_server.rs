@@ -66,6 +66,9 @@ impl<'a> Template<'a> {
     pub async fn restore(&self, job: &Value, dump: &Dump) -> Result<Contents, NotRestored> {
         let source = self.source;
         let ctx = source.members.ctx;
+        if source.restores.breaks_off(dump) {
+            return Err(NotRestored::Damaged("it breaks off before the line that ends a dump".to_owned()));
+        }
         ctx.note(format!("restoring {} into an empty server", dump.path));
         let spec = self.spec(job).ok_or_else(|| NotRestored::Unknown("the store has no pod".to_owned()))?;
         let has_tools = list(&spec, "containers").any(|container| container["name"] == TOOLS);

@@ -25,7 +25,8 @@ pub struct Contents {
 pub struct Dump {
     /// The path at which the backup Job left the dump.
     pub path: String,
-    /// The dump's files, under the names that the restore expects.
+    /// The dump's files, under the names that the restore expects. A name that ends with `/` is a directory, which only
+    /// its owner may enter.
     pub files: Files,
 }
 
@@ -44,6 +45,21 @@ impl Dump {
 pub fn opens_with(bytes: &[u8], texts: &[&str]) -> bool {
     let head = String::from_utf8_lossy(&bytes[..bytes.len().min(4096)]);
     head.lines().any(|line| texts.iter().any(|text| line.starts_with(text)))
+}
+
+/// Whether one of the last lines of a file begins with one of these texts.
+pub fn closes_with(bytes: &[u8], texts: &[&str]) -> bool {
+    let mut tail = bytes.rsplit(|byte| *byte == b'\n').take(20);
+    tail.any(|line| texts.iter().any(|text| line.starts_with(text.as_bytes())))
+}
+
+/// Runs a shell script, which may call the functions of `restore.sh`. An image need not have any program but `sh` and
+/// those of its store, so the script must not use `awk`, `grep` or even `cat`.
+///
+/// # Errors
+/// The script fails.
+pub async fn run_script(server: &dyn EmptyServer, image: Image, script: &str) -> Result<(), NotRestored> {
+    server.run(image, &["sh", "-c", &[include_str!("restore.sh"), script].concat()]).await
 }
 
 /// Why a dump was not restored.
@@ -98,6 +114,11 @@ pub trait Restores: Sync {
     /// Finds the dumps among `files`, which are already decompressed and unpacked.
     fn dumps(&self, files: &Files) -> Vec<Dump>;
 
+    /// Whether a dump lacks its end, in a format whose client would take the end of the file for the end of the data.
+    fn breaks_off(&self, _dump: &Dump) -> bool {
+        false
+    }
+
     /// Path suffixes of a running server's own data files that could be mistaken for dumps.
     fn live_files(&self) -> &'static [&'static str] {
         &[]
@@ -126,7 +147,8 @@ pub trait Restores: Sync {
 
     /// The `command` or `args` that keep a container of the store's image running.
     fn container(&self) -> Value {
-        json!({"command": ["sleep", "1200"]})
+        // An image without `sleep` waits for input that never comes.
+        json!({"command": ["sh", "-c", "command -v sleep > /dev/null && exec sleep 1200; read -r line"], "stdin": true})
     }
 
     /// The variables with which the agent reaches the server on loopback.
@@ -134,4 +156,23 @@ pub trait Restores: Sync {
 
     /// Restores the dump, and reads it back.
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored>;
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn scripts_name_no_utility_that_an_image_may_lack() {
+        let utilities =
+            ["awk", "cat", "chmod", "cut", "find", "grep", "head", "id", "mkdir", "mv", "rm", "sed", "tail", "tr"];
+        for script in [
+            include_str!("restore.sh"),
+            include_str!("../stores/mysql/restore.sh"),
+            include_str!("../stores/postgres/restore.sh"),
+            include_str!("../stores/redis/restore.sh"),
+        ] {
+            for line in script.lines().filter(|line| !line.trim_start().starts_with('#')) {
+                assert!(!line.split([' ', '(', '|', ';']).any(|word| utilities.contains(&word)), "{line}");
+            }
+        }
+    }
 }

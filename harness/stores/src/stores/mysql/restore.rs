@@ -1,7 +1,9 @@
 //! Restores the scripts that `mysqldump` and `mariadb-dump` write.
 
 use super::Mysql;
-use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
+use crate::driver::restore::{
+    Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, closes_with, opens_with, run_script,
+};
 use async_trait::async_trait;
 
 /// How a dump begins. The last two entries match dumps that were written without comments.
@@ -11,6 +13,12 @@ const OPENINGS: &[&str] = &["-- MySQL dump", "-- MariaDB dump", "/*!40101 SET @"
 impl Restores for Mysql {
     fn dumps(&self, files: &Files) -> Vec<Dump> {
         Dump::of_each(files, "script", |bytes| opens_with(bytes, OPENINGS))
+    }
+
+    /// A dump without comments has no line that ends it.
+    fn breaks_off(&self, dump: &Dump) -> bool {
+        let Some(script) = dump.files.get("script") else { return false };
+        opens_with(script, &["-- MySQL dump", "-- MariaDB dump"]) && !closes_with(script, &["-- Dump completed"])
     }
 
     fn programs(&self) -> &'static [&'static str] {
@@ -26,7 +34,7 @@ impl Restores for Mysql {
     }
 
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
-        server.run(Image::Store, &["sh", "-c", include_str!("restore.sh")]).await?;
+        run_script(server, Image::Store, include_str!("restore.sh")).await?;
         server.contents().await
     }
 }

@@ -1,7 +1,9 @@
 //! Restores base backups, and the output of `pg_dump` and `pg_dumpall` in every format.
 
 use super::Postgres;
-use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
+use crate::driver::restore::{
+    Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, closes_with, opens_with, run_script,
+};
 use async_trait::async_trait;
 
 const ARCHIVE: &[u8] = b"PGDMP";
@@ -12,11 +14,29 @@ const TO_SCRIPT: &str = r"
 for directory in /work/dump/definitions /work/dump; do
   [ -e $directory/archive ] || continue
   pg_restore --no-owner --no-privileges --no-tablespaces --file=$directory/script $directory/archive 2> /work/log && continue
-  cat /work/log >&2
-  grep -qE 'end of file|too short|could not (uncompress|decompress|open input|find block)' /work/log && exit 65
-  exit 1
+  logged 'end of file' 'too short' 'could not uncompress' 'could not decompress' 'could not open input' \
+    'could not find block' && exit 65
+  fail
 done
 ";
+
+/// The directories that a server needs, and that a base backup may have only as empty ones, without their prefix `pg_`.
+const EMPTY_DIRECTORIES: [&str; 14] = [
+    "commit_ts",
+    "dynshmem",
+    "logical/mappings",
+    "logical/snapshots",
+    "notify",
+    "replslot",
+    "serial",
+    "snapshots",
+    "stat",
+    "stat_tmp",
+    "subtrans",
+    "tblspc",
+    "twophase",
+    "wal/archive_status",
+];
 
 #[async_trait]
 impl Restores for Postgres {
@@ -33,12 +53,17 @@ impl Restores for Postgres {
                 if let Some(beside) = directory.strip_suffix("base.tar/") {
                     files.extend(take(&mut rest, &format!("{beside}pg_wal.tar/"), "base/pg_wal"));
                 }
-                dumps.push(Dump { path: directory.to_owned(), files });
+                dumps.push(Dump { path: directory.to_owned(), files: data_directory(files) });
             }
         }
         dumps.extend(Dump::of_each(&rest, "archive", |bytes| bytes.starts_with(ARCHIVE)));
         dumps.extend(Dump::of_each(&rest, "script", |bytes| opens_with(bytes, &["-- PostgreSQL database "])));
         dumps
+    }
+
+    fn breaks_off(&self, dump: &Dump) -> bool {
+        let ends = ["-- PostgreSQL database dump complete", "-- PostgreSQL database cluster dump complete"];
+        dump.files.get("script").is_some_and(|script| !closes_with(script, &ends))
     }
 
     fn programs(&self) -> &'static [&'static str] {
@@ -58,10 +83,19 @@ impl Restores for Postgres {
     }
 
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
-        server.run(Image::Job, &["sh", "-c", TO_SCRIPT]).await?;
-        server.run(Image::Store, &["sh", "-c", include_str!("restore.sh")]).await?;
+        run_script(server, Image::Job, TO_SCRIPT).await?;
+        run_script(server, Image::Store, include_str!("restore.sh")).await?;
         server.contents().await
     }
+}
+
+/// Turns the files of a base backup, below `base/`, into the data directory of a primary.
+fn data_directory(mut files: Files) -> Files {
+    files.remove("base/standby.signal");
+    files.remove("base/recovery.signal");
+    files.insert("base/".to_owned(), Vec::new());
+    files.extend(EMPTY_DIRECTORIES.map(|name| (format!("base/pg_{name}/"), Vec::new())));
+    files
 }
 
 /// Removes the files below `directory` from `files`, and returns them with paths below `into`.
@@ -89,7 +123,22 @@ mod tests {
             let driver: Postgres = serde_json::from_str(r#"{"database": "d", "user": "u"}"#).unwrap();
             let dumps = driver.dumps(&files);
             assert_eq!(dumps.len(), 1);
-            assert_eq!(dumps[0].files.keys().collect::<Vec<_>>(), expected);
+            assert_eq!(dumps[0].files.keys().filter(|path| !path.ends_with('/')).collect::<Vec<_>>(), expected);
+        }
+    }
+
+    #[test]
+    fn a_script_breaks_off_unless_its_last_lines_end_it() {
+        let driver: Postgres = serde_json::from_str(r#"{"database": "d", "user": "u"}"#).unwrap();
+        let end = "--\n-- PostgreSQL database dump complete\n--\n\n";
+        for (name, text, expected) in [
+            ("script", format!("COPY\n{end}\\unrestrict key\n\n"), false),
+            ("script", "COPY\n1\t".to_owned(), true),
+            ("script", format!("{end}{}", "a row of the next database\n".repeat(30)), true),
+            ("archive", "PGDMP".to_owned(), false),
+        ] {
+            let dump = Dump { path: String::new(), files: [(name.to_owned(), text.clone().into_bytes())].into() };
+            assert_eq!(driver.breaks_off(&dump), expected, "{text}");
         }
     }
 }

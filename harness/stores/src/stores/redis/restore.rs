@@ -1,6 +1,6 @@
 //! Restores RDB files. Each file holds one shard, which a single server can load.
 
-use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores};
+use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores, run_script};
 use async_trait::async_trait;
 
 pub struct Snapshots;
@@ -29,7 +29,7 @@ impl Restores for Snapshots {
     }
 
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
-        server.run(Image::Store, &["sh", "-c", include_str!("restore.sh")]).await?;
+        run_script(server, Image::Store, include_str!("restore.sh")).await?;
         server.contents().await
     }
 }

@@ -3,16 +3,17 @@ server=$(command -v redis-server || command -v valkey-server) && cli=$(command -
   { echo "the image has no redis-server or no redis-cli" >&2; exit 1; }
 has_log=no
 [ ! -d /work/dump/appendonlydir ] || has_log=yes
-for module in $(echo "$EXTENSIONS" | tr , " "); do
+IFS=,
+for module in $EXTENSIONS; do
   set -- "$@" --loadmodule "$module"
 done
+unset IFS
 "$server" --bind 127.0.0.1 --dir /work/dump --save '' --appendonly $has_log --databases 1024 "$@" \
   < /dev/null > /work/log 2>&1 &
 until [ "$("$cli" PING 2> /dev/null)" = PONG ]; do
   if ! kill -0 $! 2> /dev/null; then
-    grep -iE 'short read|unexpected eof|checksum|corrupt|bad file format' /work/log >&2 && exit 65
-    tail -n 3 /work/log >&2
-    exit 1
+    logged '[Ss]hort read' '[Uu]nexpected EOF' '[Cc]hecksum' '[Cc]orrupt' '[Bb]ad file format' && exit 65
+    fail
   fi
-  sleep 0.1
+  pause
 done
