@@ -33,7 +33,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             entrypoint: vec![],
             cmd: vec!["sh".to_owned()],
             env: [
-                ("PATH", "/nats-box:/busybox:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
+                ("PATH", "/nats-box:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
                 ("XDG_DATA_HOME", "/nsc"),
                 ("XDG_CONFIG_HOME", "/nsc/.config"),
             ]

@@ -138,7 +138,7 @@ fn container_config(
     };
     let home = accounts.user(&user.uid.to_string()).map_or("/", |account| account.home);
     let mut environment = vec![("HOME".to_owned(), home.to_owned()), ("HOSTNAME".to_owned(), hostname.clone())];
-    environment.extend(image.env.iter().cloned());
+    environment.extend(busybox::environment(object::str_at(container, "/image"), image));
     if object::bool_at(container, "/tty") {
         environment.push(("TERM".into(), "xterm".into()));
     }

@@ -55,7 +55,7 @@ pub fn for_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>>
     let mount =
         |target: &Path, source| Mount { target: target.to_owned(), kind: MountKind::Bind { source }, read_only: true };
     let mut mounts: Vec<Mount> = recipe.files.iter().map(|file| mount(&file.container, file.host.clone())).collect();
-    for (path, text) in recipe.scripts.iter().filter(|(path, _)| !path.exists()) {
+    for (path, text) in recipe.scripts.iter().filter(|(path, _)| !path.exists()).chain(&recipe.wrappers) {
         let source = directory.join(path.strip_prefix("/").unwrap_or(path));
         source.parent().map_or(Ok(()), fs::create_dir_all)?;
         if !source.exists() {

@@ -1,6 +1,8 @@
 //! Provides the BusyBox commands for image recipes. The images `busybox` and `alpine` consist of these commands, and
-//! all images that are based on Alpine contain them.
+//! all images that are based on Alpine contain them. BusyBox is mounted over the host's programs of the same names,
+//! which take other options and behave differently.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
@@ -8,8 +10,25 @@ use std::sync::LazyLock;
 use super::base::{PATH, image};
 use super::{ImageSpec, RecipeFile, normalise};
 
-/// Container directory for BusyBox commands whose Debian versions take different options.
+const BUSYBOX: &str = "/bin/busybox";
+
+/// The container directory that comes first in `PATH`. It has the commands that cannot be mounted over the host's, and
+/// those that `apk add` has installed.
 const REPLACEMENTS: &str = "/busybox";
+
+/// The container directory below which the host's own `/bin` and `/usr/bin` remain.
+const HOST: &str = "/.host";
+
+/// The script for the [`ADAPTED`] applets.
+const APPLET: &str = include_str!("entrypoints/applet.sh");
+
+/// The applets that differ between Debian's BusyBox and that of the images.
+const ADAPTED: [&str; 12] =
+    ["awk", "date", "find", "netstat", "pidof", "ps", "setsid", "tar", "time", "timeout", "wget", "xargs"];
+
+/// The applets for which the host's programs stay. Debian's BusyBox would run its own shell for `env sh`, and the
+/// recipes' entrypoints need options of `setpriv` that it lacks.
+const OF_HOST: [&str; 4] = ["busybox", "env", "setpriv", "sh"];
 
 const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
 const CRON: &str = include_str!("entrypoints/cron.sh");
@@ -31,15 +50,13 @@ const CRON_DIRECTORIES: [&str; 6] =
 
 /// The applets of the host's BusyBox; empty if it is not installed.
 static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
-    let listed = Command::new("/bin/busybox").arg("--list").output().map(|output| output.stdout).unwrap_or_default();
+    let listed = Command::new(BUSYBOX).arg("--list").output().map(|output| output.stdout).unwrap_or_default();
     String::from_utf8_lossy(&listed).lines().map(str::to_owned).collect()
 });
 
 pub(super) fn recipe() -> ImageSpec {
     ImageSpec {
         cmd: vec!["sh".into()],
-        // The host's commands are used wherever they exist, except for those in `REPLACEMENTS`, which comes first.
-        env: vec![("PATH".into(), format!("{REPLACEMENTS}:{PATH}"))],
         ..image(&["alpine:*", "busybox:*", "registry.k8s.io/e2e-test-images/busybox:*"])
     }
 }
@@ -72,17 +89,63 @@ fn replacements() -> Vec<(&'static str, &'static str)> {
     [&accounts[..], &others, &[("apk", include_str!("entrypoints/apk.sh"))]].concat()
 }
 
+/// Returns the variables of a container's `recipe`, with [`REPLACEMENTS`] first in `PATH` if the image has BusyBox.
+pub fn environment(image: &str, recipe: &ImageSpec) -> Vec<(String, String)> {
+    let mut variables = recipe.env.clone();
+    if recipe.real.is_none() && tools(image).is_some() {
+        for (_, path) in variables.iter_mut().filter(|(name, _)| name == "PATH") {
+            *path = format!("{REPLACEMENTS}:{path}");
+        }
+    }
+    variables
+}
+
+/// Returns the paths at which BusyBox hides the host's programs in `directories`, each with the applet's name.
+fn hidden<'a>(commands: &'a [String], directories: &str) -> BTreeMap<PathBuf, &'a str> {
+    let replacements = replacements();
+    let mut hidden = BTreeMap::new();
+    for name in commands.iter().map(String::as_str) {
+        if OF_HOST.contains(&name) || replacements.iter().any(|(replaced, _)| *replaced == name) {
+            continue;
+        }
+        for directory in directories.split(':') {
+            let Ok(file) = Path::new(directory).join(name).canonicalize() else { continue };
+            // A mount follows links, and the file behind this one may serve other commands too.
+            let path = if file.ends_with(name) { file } else { Path::new(REPLACEMENTS).join(name) };
+            hidden.insert(path, name);
+        }
+    }
+    hidden
+}
+
+/// Adds the mounts that hide the host's programs, and those through which scripts still reach these programs.
+fn hide_programs(additions: &mut ImageSpec) {
+    static HIDDEN: LazyLock<BTreeMap<PathBuf, &str>> = LazyLock::new(|| hidden(&COMMANDS, PATH));
+    for (path, name) in HIDDEN.iter() {
+        if ADAPTED.contains(name) {
+            additions.wrappers.push((path.clone(), APPLET.to_owned()));
+        } else {
+            additions.files.push(RecipeFile { host: BUSYBOX.into(), container: path.clone() });
+        }
+    }
+    for directory in ["bin", "usr/bin"] {
+        additions
+            .files
+            .push(RecipeFile { host: Path::new("/").join(directory), container: Path::new(HOST).join(directory) });
+    }
+}
+
 /// Returns the files to add to a container, each with its path and content. Most are scripts for commands that the real
 /// image has but this machine lacks. The others include the scripts of [`replacements`].
 fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let replacements = replacements();
     let script = |directory: &str, name: &str| {
-        let replacement =
-            replacements.iter().find(|(replacement, _)| *replacement == name).map(|(_, text)| (*text).to_owned());
-        (
-            Path::new(directory).join(name),
-            replacement.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")),
-        )
+        let text = match replacements.iter().find(|(replacement, _)| *replacement == name) {
+            Some((_, text)) => (*text).to_owned(),
+            None if ADAPTED.contains(&name) => APPLET.to_owned(),
+            None => format!("#!/bin/sh\nexec busybox {name} \"$@\"\n"),
+        };
+        (Path::new(directory).join(name), text)
     };
     let is_missing = |name: &&str| !PATH.split(':').any(|directory| Path::new(directory).join(name).exists());
     let release = (PathBuf::from("/etc/alpine-release"), "3.20.0\n".to_owned());
@@ -110,9 +173,6 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
 pub fn additions(image: &str, may_set_sysctls: bool) -> ImageSpec {
     let mut additions = ImageSpec::default();
     let Some(tools) = tools(image) else { return additions };
-    if !COMMANDS.is_empty() {
-        additions.scripts = scripts(tools, &COMMANDS);
-    }
     // Mount bash as `sh`. The real image's `sh` supports `pipefail`, `[[`, `source` and `echo -e`, which Debian's `sh`
     // lacks. The shell of Debian's BusyBox is no alternative, because it would run its own commands instead of the
     // replacement scripts.
@@ -124,6 +184,10 @@ pub fn additions(image: &str, may_set_sysctls: bool) -> ImageSpec {
     if may_set_sysctls {
         let sysctl = include_str!("entrypoints/sysctl.sh").to_owned();
         additions.scripts.push((Path::new(REPLACEMENTS).join("sysctl"), sysctl));
+    }
+    if !COMMANDS.is_empty() {
+        additions.scripts.extend(scripts(tools, &COMMANDS));
+        hide_programs(&mut additions);
     }
     additions
 }
@@ -155,6 +219,53 @@ mod tests {
         let has = |path: &str| scripts.iter().any(|(at, _)| at == Path::new(path));
         assert!(has("/bin/not-on-any-machine") && has("/busybox/nc") && !has("/bin/cat"));
         assert!(has("/usr/sbin/crond") && has("/sbin/apk") && has("/etc/alpine-release"));
+    }
+
+    #[test]
+    fn applets_hide_the_programs_of_this_machine_but_not_the_targets_of_its_links() {
+        let dir = tempfile::tempdir().unwrap();
+        let directory = dir.path().canonicalize().unwrap();
+        for name in ["mawk", "nc", "sh", "wget"] {
+            std::fs::write(directory.join(name), "").unwrap();
+        }
+        std::os::unix::fs::symlink("mawk", directory.join("awk")).unwrap();
+        let commands = ["awk", "httpd", "nc", "sh", "wget"].map(str::to_owned);
+        let expected = BTreeMap::from([("/busybox/awk".into(), "awk"), (directory.join("wget"), "wget")]);
+        assert_eq!(hidden(&commands, directory.to_str().unwrap()), expected);
+    }
+
+    #[test]
+    fn an_adapted_applet_is_that_of_busybox_unless_debian_has_left_out_what_it_needs() {
+        let host = tempfile::tempdir().unwrap();
+        let script = r#"mkdir -p "$0/usr/bin"; cd "$0/usr/bin"
+            for name in date find mawk tar timeout; do printf '#!/bin/sh\necho host %s "$@"\n' $name > $name; done
+            chmod +x *"#;
+        assert!(Command::new("sh").args(["-ec", script]).arg(host.path()).status().unwrap().success());
+        let script = APPLET.replace(HOST, host.path().to_str().unwrap());
+        for (command, expected) in [
+            ("wget --spider http://web", "busybox wget --spider http://web"),
+            ("wget -qT2 -O- http://web", "host timeout 2 busybox wget -q -O- http://web"),
+            ("wget -OTEXT --timeout=3 http://web", "host timeout 3 busybox wget -OTEXT http://web"),
+            ("wget -T 4 http://web", "host timeout 4 busybox wget http://web"),
+            ("date -d yesterday", "busybox date -d yesterday"),
+            ("date +%s%3N", "host date +%s%3N"),
+            ("find . -printf %p", "busybox find . -printf %p"),
+            ("find . -delete", "host find . -delete"),
+            ("tar czf a.tgz data", "busybox tar czf a.tgz data"),
+            ("tar czf a.tgz --exclude=tmp data", "host tar czf a.tgz --exclude=tmp data"),
+            ("tar -xf a.tgz", "host tar -xf a.tgz"),
+            ("awk /^a/", "busybox awk /^a/"),
+            ("awk {print(2^$1)}", "host mawk {print(2^$1)}"),
+            ("timeout -s KILL 2 cat sh", "busybox timeout -s KILL 2 cat sh"),
+        ] {
+            let words: Vec<&str> = command.split(' ').collect();
+            let entrypoint = ["bash", "-c", &script, words[0]].map(str::to_owned);
+            let printed = run(&entrypoint, &words[1..], &[("busybox", r#"echo busybox "$@""#)]);
+            assert_eq!(printed.trim_end(), expected);
+        }
+        let entrypoint = ["bash", "-c", &script, "timeout"].map(str::to_owned);
+        let printed = run(&entrypoint, &["2", "nc", "-z"], &[("busybox", r#"echo "$3""#), ("nc", "")]);
+        assert!(printed.ends_with("/nc\n"), "{printed}");
     }
 
     #[test]

@@ -45,6 +45,9 @@ pub struct ImageSpec {
     pub files: Vec<RecipeFile>,
     /// Scripts to add, each with its path in the container. A script is skipped if its path exists on the host.
     pub scripts: Vec<(PathBuf, String)>,
+    /// Scripts that hide the host's programs at their paths.
+    #[serde(skip)]
+    pub wrappers: Vec<(PathBuf, String)>,
     /// For a recipe: the volumes that its image declares.
     pub volumes: Vec<PathBuf>,
     /// Programs that the host must have for containers of this image to start.
