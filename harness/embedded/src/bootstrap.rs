@@ -82,12 +82,13 @@ fn metrics_api(authority: &str) -> Value {
 }
 
 /// The default StorageClass. It allows volume expansion, because it stands in for the user's default class, which may
-/// allow it.
+/// allow it. It binds at once: while a PVC waits for its first consumer, the scheduler puts all pods that share the PVC
+/// on one node.
 fn default_storage_class() -> Value {
     json!({
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
         "metadata": {"name": "standard", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
-        "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer",
+        "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "Immediate",
         "allowVolumeExpansion": true,
     })
 }

@@ -40,21 +40,21 @@ pub(super) fn add(
     model.left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     model.objects.retain(|object| !model.left_out.contains(object));
     if is_simulated {
-        add_classes(model, ClassKind::Storage, &missing_classes(manifests), storage_class);
+        add_classes(model, ClassKind::Storage, &missing_classes(manifests), |name| storage_class(name, manifests));
         add_classes(model, ClassKind::Priority, &missing_priorities(manifests), priority_class);
         add_classes(model, ClassKind::Runtime, &missing_runtimes(manifests), runtime_class);
     }
     Ok(())
 }
 
-fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: fn(&str) -> Value) {
+fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: impl Fn(&str) -> Value) {
     if !names.is_empty() {
         model.objects.extend(names.iter().copied().map(class));
         model.remarks.push(ClassesCreated { of, names: list(names) }.into());
     }
 }
 
-/// StorageClasses that PVCs name and that the cluster is expected to provide.
+/// StorageClasses that PVCs name and that the cluster is expected to provide. Simulated clusters have `standard`.
 fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let pvcs = manifests.by_kind("PersistentVolumeClaim").map(|pvc| &pvc.object);
     let templates =
@@ -62,9 +62,8 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
     let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
     let named = pvcs.chain(templates).chain(ephemeral).filter_map(|pvc| pvc["spec"]["storageClassName"].as_str());
-    named
-        .filter(|name| !name.is_empty() && !manifests.by_kind("StorageClass").any(|class| class.name() == *name))
-        .collect()
+    let is_defined = |name: &str| manifests.by_kind("StorageClass").any(|class| class.name() == name);
+    named.filter(|name| !["", "standard"].contains(name) && !is_defined(name)).collect()
 }
 
 /// PriorityClasses that pods name and that the cluster is expected to provide. The `system-*` classes are excluded,
@@ -100,9 +99,16 @@ fn runtime_class(name: &str) -> Value {
 
 /// A generated StorageClass. It is safe even if the manifests define their own volumes, because existing volumes are
 /// not provisioned again. It allows volume expansion, since the real class may do so too.
-fn storage_class(name: &str) -> Value {
+///
+/// It binds at once, as classes of shared file systems do: while a PVC waits for its first consumer, the scheduler puts
+/// all pods that share the PVC on one node. Only the manifests' own volumes, which may be tied to nodes, are left to
+/// the scheduler.
+fn storage_class(name: &str, manifests: &Manifests<'_>) -> Value {
+    let has_volumes =
+        manifests.by_kind("PersistentVolume").any(|volume| volume.object["spec"]["storageClassName"] == name);
+    let mode = if has_volumes { "WaitForFirstConsumer" } else { "Immediate" };
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
-        "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true})
+        "provisioner": "gauntlet", "volumeBindingMode": mode, "allowVolumeExpansion": true})
 }
 
 fn list(names: &BTreeSet<&str>) -> Vec<String> {
@@ -146,5 +152,25 @@ fn class(kind: ClassKind) -> &'static str {
         ClassKind::Storage => "storage",
         ClassKind::Priority => "priority",
         ClassKind::Runtime => "runtime",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_generated_storage_class_leaves_only_the_manifests_own_volumes_to_the_scheduler() {
+        let object = |kind: &str, class: &str| {
+            let spec = json!({"storageClassName": class});
+            json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": class}, "spec": spec})
+        };
+        let mut objects = ["disks", "files", "standard"].map(|class| object("PersistentVolumeClaim", class)).to_vec();
+        objects.push(object("PersistentVolume", "disks"));
+        let manifests = Manifest::rendered(&objects);
+        let manifests = Manifests::new(&manifests);
+        let mode = |name| (name, storage_class(name, &manifests)["volumeBindingMode"].clone());
+        let modes: Vec<_> = missing_classes(&manifests).into_iter().map(mode).collect();
+        assert_eq!(modes, [("disks", json!("WaitForFirstConsumer")), ("files", json!("Immediate"))]);
     }
 }

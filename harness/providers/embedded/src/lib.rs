@@ -266,6 +266,10 @@ fn use_embedded_provisioner(class: &mut Value) {
     if !KNOWN_PROVISIONERS.iter().any(|known| class["provisioner"] == *known) {
         class["provisioner"] = gauntlet_embedded::PROVISIONER.into();
         class.as_object_mut().map(|class| class.remove("parameters"));
+        // The cluster has a class of this name already, and the binding mode of a class cannot change.
+        if class["metadata"]["name"] == "standard" {
+            class["volumeBindingMode"] = "Immediate".into();
+        }
     }
 }
 
