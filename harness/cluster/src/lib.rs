@@ -25,6 +25,7 @@
 //! - [`probe`]: connections tried from inside pods
 //! - [`node_agent`]: an agent on every node, for capabilities that the Kubernetes API lacks
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
+//! - [`topology`]: the labels by which the scheduler spreads pods over nodes and zones
 //! - [`traffic`]: network faults between pods, workloads, nodes or addresses
 //! - [`jobs`]: manually started Jobs; [`volumes`]: PVCs and replicas of StatefulSets; [`pvcs`]: files on a PVC
 //! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
@@ -73,6 +74,7 @@ pub mod startup;
 pub mod timeline;
 pub mod tls;
 pub mod tokens;
+pub mod topology;
 pub mod traffic;
 pub mod validation;
 pub mod view;

@@ -4,40 +4,16 @@ use crate::access::{Access, error_message};
 use crate::view::Snapshot;
 use futures::future::try_join_all;
 use gauntlet_core::Error;
-use k8s_openapi::api::core::v1::{Node, Pod, Toleration};
+use k8s_openapi::api::core::v1::{Pod, Toleration};
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, Patch, PatchParams, Preconditions};
-use serde_json::json;
+use kube::api::{Api, DeleteParams, Preconditions};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The label that says which zone a node is in.
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// The number of nodes per zone created by [`group_into_zones`].
-pub const NODES_PER_ZONE: usize = 2;
-
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
-
-/// Divides the nodes into zones of [`NODES_PER_ZONE`] nodes each, by labelling them `zone-1`, `zone-2` and so on. This
-/// is for clusters that were created for the run.
-///
-/// # Errors
-/// An API request failed.
-pub async fn group_into_zones(access: &Access, nodes: &[String]) -> Result<(), Error> {
-    let api: Api<Node> = Api::all(access.client.clone());
-    let zones = nodes.chunks(NODES_PER_ZONE).zip(1..);
-    try_join_all(zones.flat_map(|(nodes, number)| nodes.iter().map(move |node| (node, number))).map(
-        async |(node, number)| {
-            let label = Patch::Merge(json!({"metadata": {"labels": {ZONE: format!("zone-{number}")}}}));
-            let labelled = api.patch(node, &PatchParams::default(), &label).await;
-            labelled
-                .map_err(|error| Error::harness(format!("cannot put {node} into a zone: {}", error_message(&error))))
-        },
-    ))
-    .await
-    .map(drop)
-}
 
 /// The zone of each of these nodes that has one.
 pub fn zones(snapshot: &Snapshot, nodes: &[String]) -> BTreeMap<String, String> {
@@ -98,7 +74,7 @@ async fn delete(access: &Access, pod: &Pod, grace_period_seconds: Option<u32>) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::Value;
+    use serde_json::{Value, json};
 
     #[test]
     fn pods_that_tolerate_a_silent_node_for_ever_are_not_given_up() {

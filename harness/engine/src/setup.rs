@@ -23,8 +23,9 @@ use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::Search;
+use gauntlet_cluster::topology::{self, Zones};
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Access, Cluster, Provider, apply, node_loss, prerequisites};
+use gauntlet_cluster::{Access, Cluster, Provider, apply, prerequisites};
 use gauntlet_core::connections::Edge;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::Manifest;
@@ -252,8 +253,10 @@ impl Deployer<'_> {
             stages.stage(Stage::SelfTest, "with a pod of Gauntlet", test).await?;
         }
         // Nodes of a shared cluster are not modified.
-        if self.has_zones && !access.is_shared {
-            node_loss::group_into_zones(access, cluster.workers()).await?;
+        if !access.is_shared {
+            // This follows the self-test, whose local volume may be bound to the control plane's hostname label.
+            let zones = if self.has_zones { Zones::Shared } else { Zones::OfOneNode };
+            topology::arrange(access, cluster.workers(), zones, &self.release.objects).await?;
         }
         let create = prerequisites::create(access, self.run, deployment, &system.directory);
         stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", create).await

@@ -33,8 +33,31 @@ pub struct NeedsSpareNode<'a> {
 /// The number of nodes on which all pods can be scheduled, even while one node is drained.
 pub fn nodes_needed(objects: &[Value]) -> u8 {
     let manifests = Manifest::rendered(objects);
-    let taken = nodes_taken(&Manifests::new(&manifests));
-    u8::try_from(taken.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
+    let manifests = Manifests::new(&manifests);
+    let with_spare = nodes_taken(&manifests).saturating_add(1);
+    let needed = movable(&manifests).map(nodes_for_spread).fold(with_spare, u64::max);
+    u8::try_from(needed.clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
+}
+
+/// The number of nodes on which a workload's `DoNotSchedule` spread constraints leave at most one pod pending during a
+/// drain. A drained node counts as an empty domain, and so does its zone, which has no other node here. Each of the
+/// other nodes then takes only `maxSkew` pods.
+fn nodes_for_spread(workload: &Workload<'_>) -> u64 {
+    let mut needed = 0;
+    for constraint in list(workload.spec(), "topologySpreadConstraints") {
+        let is_binding = constraint["whenUnsatisfiable"] == "DoNotSchedule"
+            && [HOSTNAME, ZONE].contains(&constraint["topologyKey"].as_str().unwrap_or_default())
+            && selects(&constraint["labelSelector"], &workload.labels());
+        if !is_binding {
+            continue;
+        }
+        needed = needed.max(constraint["minDomains"].as_u64().unwrap_or_default());
+        if constraint["nodeTaintsPolicy"] != "Honor" {
+            let skew = constraint["maxSkew"].as_u64().unwrap_or_default().max(1);
+            needed = needed.max(workload.initial_replicas().saturating_sub(1).div_ceil(skew).saturating_add(1));
+        }
+    }
+    needed
 }
 
 /// Returns the workloads that have no room for another pod. Either their pods cannot share a node and occupy every node
@@ -121,6 +144,28 @@ mod tests {
             (json!({"kind": "ConfigMap", "metadata": {"name": "c"}}), 3),
         ] {
             assert_eq!(nodes_needed(std::slice::from_ref(&object)), nodes, "{object}");
+        }
+    }
+
+    #[test]
+    fn a_strict_spread_needs_room_for_the_pods_of_a_drained_node() {
+        for (replicas, key, value, nodes) in [
+            (3, "maxSkew", json!(1), 3),
+            (6, "maxSkew", json!(1), 6),
+            (6, "maxSkew", json!(2), 4),
+            (5, "topologyKey", json!(HOSTNAME), 5),
+            (3, "minDomains", json!(5), 5),
+            (6, "nodeTaintsPolicy", json!("Honor"), 3),
+            (6, "whenUnsatisfiable", json!("ScheduleAnyway"), 3),
+        ] {
+            let mut constraint = json!({"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule",
+                "labelSelector": {"matchLabels": {"app": "web"}}});
+            constraint[key] = value;
+            let spec = json!({"topologySpreadConstraints": [constraint]});
+            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": spec});
+            let spec = json!({"replicas": replicas, "template": template});
+            let object = json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
+            assert_eq!(nodes_needed(&[object]), nodes, "{replicas}: {constraint}");
         }
     }
 

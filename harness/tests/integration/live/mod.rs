@@ -26,6 +26,7 @@ mod repositories;
 mod search;
 mod secrets;
 mod setup_fails;
+mod spreads;
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([
@@ -54,5 +55,6 @@ pub fn tests() -> Vec<live_test::Test> {
         search::tests(),
         secrets::tests(),
         setup_fails::tests(),
+        spreads::tests(),
     ])
 }

@@ -206,12 +206,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn control_planes_are_tainted() {
+    async fn control_planes_are_tainted_and_in_no_zone() {
         let store: Arc<Store> = Arc::default();
-        registered_for(&store, NodeSpec { control_plane: true, ..spec() }, 1).await;
+        registered_for(&store, NodeSpec { control_plane: true, is_zone: true, ..spec() }, 1).await;
         let node = Store::get(&store, &NODES, "", "node-1").unwrap();
         let taint = &list_at(&node, "/spec/taints")[0];
         assert_eq!((str_at(taint, "/key"), str_at(taint, "/effect")), (object::CONTROL_PLANE, "NoSchedule"));
+        assert!(node["metadata"]["labels"]["topology.kubernetes.io/zone"].is_null());
     }
 
     #[tokio::test(start_paused = true)]

@@ -52,8 +52,9 @@ pub fn adopt(node: &mut Value, spec: &NodeSpec) {
     if spec.control_plane {
         set_label(node, CONTROL_PLANE, "");
     }
-    // An existing zone label takes precedence.
-    if spec.is_zone && label(node, ZONE).is_none() {
+    // An existing zone label takes precedence. The scheduler would count the zone of a control plane node as an empty
+    // one in every topology spread, although no pod can go there.
+    if spec.is_zone && !spec.control_plane && label(node, ZONE).is_none() {
         set_label(node, "topology.kubernetes.io/region", "embedded");
         set_label(node, ZONE, &spec.name);
     }
