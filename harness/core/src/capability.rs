@@ -1,4 +1,4 @@
-//! Capabilities that a cluster provider may have. A scenario names the ones it needs and is skipped if one is missing.
+//! Capabilities that a cluster provider may have. A scenario names the ones it needs and cannot run without them.
 
 use serde::{Deserialize, Serialize};
 

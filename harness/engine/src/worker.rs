@@ -845,6 +845,8 @@ fn finish(
     }
     let is_required =
         shared.options.required.iter().any(|name| planned.scenario.info().names().contains(&name.as_str()));
+    let expected_failures = &shared.options.system.expected_failures;
+    let verdict = untested::unless_left_out(verdict, planned.scenario.info().name, expected_failures);
     let verdict = if is_required { verdict.required() } else { verdict };
     shared.judged(name, verdict.clone());
     shared.emitter.emit(Event::ScenarioFinished {

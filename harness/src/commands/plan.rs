@@ -147,7 +147,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     if arguments.schedule.is_some() && planned.is_empty() {
         return Err(Error::input("--schedule runs only the experiments in its file").hint("leave out --only"));
     }
-    if arguments.from.is_some() && !planned.iter().any(|planned| planned.scenario.may_upgrade()) {
+    let is_skipped = |name: &str| arguments.skip.iter().any(|filter| name.contains(filter));
+    let skips_upgrade = registry::all().iter().any(|known| known.may_upgrade() && is_skipped(known.info().name));
+    if arguments.from.is_some() && !skips_upgrade && !planned.iter().any(|planned| planned.scenario.may_upgrade()) {
         return Err(Error::input("--from has no effect: no selected scenario starts from a previous release")
             .hint("leave it out, or select release.upgrade"));
     }

@@ -15,7 +15,8 @@ use std::time::Duration;
 ///
 /// `overlay` is the value for `--overlay`, or `None` if the command does not need that option.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>, tests: &[&'static Test]) -> RerunCommand {
-    let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
+    let from = arguments.from.iter().map(|from| format!(" --from {}", quoted(from)));
+    let previous = from.chain(arguments.from_set.iter().map(|set| format!(" --from-set {}", quoted(set)))).collect();
     let scenario_names = registry::with_tests(tests).into_iter().flat_map(|scenario| scenario.info().names()).collect();
     RerunCommand {
         command: command(arguments, overlay),

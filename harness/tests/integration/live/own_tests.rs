@@ -42,10 +42,28 @@ fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
     assert_eq!(ended.words().matches("] check failed:").count(), 1, "{}", ended.words());
 }
 
+fn a_test_without_its_program_is_inconclusive_unless_the_contract_names_it() {
+    live_test::require_root();
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, spec: {terminationGracePeriodSeconds: 0, \
+               containers: [{name: idle, image: busybox, command: [sleep, '600']}]}}";
+    let test = "{needs: {programs: [no-such-program]}, steps: [{wait: 1s}]}";
+    let contract = "overlays: {live: {path: pod.yaml}}\n\
+                    expectedFailures: [{promise: coverage.complete, subject: accepted, reason: only on Fridays}]";
+    let place = Place::with_files(&[
+        ("system.yaml", contract),
+        ("pod.yaml", pod),
+        ("gauntlet-tests/accepted.yaml", test),
+        ("gauntlet-tests/wanted.yaml", test),
+    ]);
+    let ended = place.gauntlet(&["run", ".", "--only", "accept,want", "--parallel", "1"]);
+    assert_says(&ended, 3, &["--skip wanted", "only on Fridays", "1 inconclusive, 1 skipped"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         each_example_passes_as_a_junit_case_of_its_own,
         steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff,
+        a_test_without_its_program_is_inconclusive_unless_the_contract_names_it,
     ]
 }
