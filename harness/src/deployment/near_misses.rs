@@ -13,13 +13,17 @@ pub fn of_contract(directory: &Path) -> Vec<String> {
     if contract_of(directory).is_some() {
         return vec![];
     }
-    let is_near = |file: &PathBuf| {
-        let name = name_of(file).to_lowercase();
+    let mut lines = Vec::new();
+    for file in files(directory) {
+        let name = name_of(&file).to_lowercase();
         let stem = name.split('.').find(|part| !part.is_empty()).unwrap_or_default();
-        suggest::closest(stem, ["system", "gauntlet", "contract"]).is_some() && has_overlays(file)
-    };
-    let line = |file: PathBuf| format!("{} is not read as the contract: rename it to {CONTRACT}", file.display());
-    files(directory).into_iter().filter(is_near).map(line).collect()
+        if suggest::closest(stem, ["system", "gauntlet", "contract"]).is_some() && has_overlays(&file) {
+            lines.push(format!("{} is not read as the contract: rename it to {CONTRACT}", file.display()));
+        } else if [CONTRACT, "system.yml"].contains(&name.as_str()) && !has_manifests(&file) {
+            lines.push(format!("{} is not read as the contract: it has no `overlays`", file.display()));
+        }
+    }
+    lines
 }
 
 /// A line for each file of manifests that `kubectl apply -f` would skip in this directory because of its extension.
@@ -83,6 +87,7 @@ mod tests {
             ("notes.txt", "nothing", ""),
             ("sytem.yaml", "overlays: {}", "rename it to system.yaml"),
             ("system.yaml.txt", "overlays: {}", "rename it to system.yaml"),
+            ("system.yml", "", "it has no `overlays`"),
             ("systemd.yaml", SECRET, ""),
             ("Kustomisation.yaml", "resources: [keys.yaml]", "rename it to kustomization.yaml"),
             ("kustomizations.yaml", "apiVersion: kustomize.toolkit.fluxcd.io/v1", ""),

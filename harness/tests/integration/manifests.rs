@@ -135,8 +135,36 @@ fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
     ends(&place, "run web.yaml --schedule damage.yaml --list", 2, "volumeClaimTemplates");
 }
 
+fn ordinary_spellings_are_read_and_near_misses_are_named() {
+    let test = "steps: [{wait: 0.5s}]";
+    let place = Place::with_files(&[
+        ("shop/System.yml", "overlays: {live: {path: deploy}}"),
+        ("shop/deploy/.web.yaml", WEB),
+        ("shop/deploy/more.YAML", WEB),
+        ("shop/Gauntlet_Tests/first.YAML", test),
+        ("shop/Gauntlet_Tests/second.yaml.txt", test),
+        ("shop/guantlet-tests/third.yaml", test),
+    ]);
+    let output = ends(&place, "run shop --list", 0, "\nfirst\n");
+    for said in ["more.YAML is not read", "second.yaml.txt is not run", "guantlet-tests are not run"] {
+        assert!(output.contains(said), "{said}: {output}");
+    }
+}
+
+fn a_previous_release_without_an_image_of_its_own_is_bad_input() {
+    let place = Place::with_files(&[
+        ("chart/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}"),
+        ("chart/templates/web.yaml", &WEB.replace("web:1", "web:{{ required `a tag` .Values.build }}")),
+    ]);
+    let upgrade = "run chart --set build=5f2c --from chart --list";
+    ends(&place, upgrade, 2, "--from-set build=PREVIOUS");
+    ends(&place, &format!("{upgrade} --from-set build=1.4"), 0, "release.upgrade");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        ordinary_spellings_are_read_and_near_misses_are_named,
+        a_previous_release_without_an_image_of_its_own_is_bad_input,
         a_schedule_runs_alone_and_needs_no_contract,
         a_fault_on_something_that_its_workload_lacks_is_bad_input,
         a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests,

@@ -72,7 +72,7 @@ mod tests {
                 assert_eq!([pattern.is_match(text), is_parsed], [right.contains(text); 2], "{text}");
             }
         }
-        assert_agrees::<HumanDuration>(&["500ms", "0s", "1m30s", "1h"], &["", "15", "1.5s", "1m30", "1d", "-1s"]);
+        assert_agrees::<HumanDuration>(&["500ms", "0s", "1m30s", "1.5h"], &["", "15", "1,5s", "1m30", "1d", "-1s"]);
         assert_agrees::<Percent>(&["0%", "0.1%", ".5%", "50 %", "100%"], &["0.1", "101%", "100.5%", "-1%", "many%"]);
         assert_agrees::<Series>(
             &["up 0", "up _", "up{job=\"a b\"} -1.5", "free 1e3", "errors 0+10", "free -5-2"],

@@ -1,7 +1,7 @@
 //! Recognises an `apiVersion` or a `kind` that no cluster serves, and tells it from that of a custom resource.
 
 use super::{built_in_kinds, is_of_kubernetes};
-use crate::dns;
+use crate::{dns, suggest};
 use serde_json::Value;
 
 /// The labels that people add to, or leave out of, the name of a built-in group.
@@ -26,8 +26,10 @@ pub fn advice(object: &Value) -> Option<String> {
         (known.api_version == api_version, known.group() == group, known.is_current, known.api_version)
     };
     let Some(meant) = known.iter().max_by_key(likeness) else {
-        let is_impossible = !may_be_custom && !is_of_kubernetes(group);
-        return is_impossible
+        if is_of_kubernetes(group) {
+            return advice_on_kind(api_version, kind);
+        }
+        return (!may_be_custom)
             .then(|| "the group of a custom resource is a domain name, such as example.com".to_owned());
     };
     if may_be_custom && !resembles(group, meant.group()) {
@@ -44,6 +46,16 @@ pub fn advice(object: &Value) -> Option<String> {
         changes.push(format!("`kind: {}`", meant.name));
     }
     Some(format!("write {}", changes.join(" and ")))
+}
+
+/// Advice for an unknown kind in a built-in group, unless a later release of Kubernetes might have added that kind.
+fn advice_on_kind(api_version: &str, kind: &str) -> Option<String> {
+    let siblings = built_in_kinds::all().iter().filter(|known| known.api_version == api_version);
+    if let Some(meant) = suggest::misspelt(kind, &Vec::from_iter(siblings.map(|known| known.name))) {
+        return Some(format!("write `kind: {meant}`"));
+    }
+    let is_name = kind.chars().all(|letter| letter.is_ascii_alphanumeric());
+    (!is_name).then(|| "a kind has only ASCII letters and digits".to_owned())
 }
 
 /// Whether a group that could be an operator's is a slip for the built-in group `meant`.
@@ -93,6 +105,8 @@ mod tests {
             assert_eq!(advice_for(written, kind), Some(format!("write `apiVersion: {meant}`")), "{written} {kind}");
         }
         assert_eq!(advice_for("v1", "Configmap").unwrap(), "write `kind: ConfigMap`");
+        assert_eq!(advice_for("apps/v1", "Deploymnet").unwrap(), "write `kind: Deployment`");
+        assert!(advice_for("v1", "Ｐｏｄ").unwrap().contains("ASCII"));
         assert!(advice_for("cert-manager/v1", "Certificate").unwrap().contains("domain name"));
     }
 

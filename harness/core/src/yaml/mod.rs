@@ -43,7 +43,7 @@ pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Probl
 /// # Errors
 /// As [`parse`].
 pub fn parse_each<T: DeserializeOwned>(file: &str, text: &str) -> Result<Vec<Located<T>>, Box<Problem>> {
-    let roots = Node::parse_each(text).map_err(|error| problem(file, &error))?;
+    let roots = Node::parse_each(text).map_err(|error| syntax::problem_in(file, text, &error))?;
     roots.into_iter().map(|root| Document { file, root }.read()).collect()
 }
 
@@ -59,7 +59,7 @@ impl<'a> Document<'a> {
     /// # Errors
     /// The first syntax error or duplicate key, with its position.
     pub fn parse(file: &'a str, text: &str) -> Result<Self, Box<Problem>> {
-        let root = Node::parse(text).map_err(|error| problem(file, &error))?;
+        let root = Node::parse(text).map_err(|error| syntax::problem_in(file, text, &error))?;
         Ok(Self { file, root })
     }
 

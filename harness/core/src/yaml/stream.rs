@@ -1,6 +1,6 @@
 //! Streams of manifests, read as `kubectl` reads them.
 
-use super::syntax::problem;
+use super::syntax::problem_in;
 use crate::problem::Problem;
 use serde_json::Value;
 use serde_saphyr::{DuplicateKeyPolicy, Error};
@@ -16,7 +16,7 @@ pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
     let json = || serde_json::Deserializer::from_str(text).into_iter().collect::<Result<Vec<Value>, _>>().ok();
     let documents = match text.trim_start().starts_with('{').then(json).flatten() {
         Some(documents) => documents,
-        None => documents(text).map_err(|error| Box::new(problem(file, &error)))?,
+        None => documents(text).map_err(|error| Box::new(problem_in(file, text, &error)))?,
     };
     Ok(documents.into_iter().filter(|document| !document.is_null()).flat_map(listed).collect())
 }

@@ -16,6 +16,20 @@ pub fn problem(file: &str, error: &Error) -> Problem {
     Problem { file: file.to_owned(), line, column, message, suggestion: None }
 }
 
+/// As [`problem`], but names a no-break space in or just above the line of the error. It looks like the space that YAML
+/// needs there, and comes with text that was copied from a web page.
+pub(super) fn problem_in(file: &str, text: &str, error: &Error) -> Problem {
+    let found = problem(file, error);
+    let lines = (1..=found.line).zip(text.lines()).filter(|(line, _)| line + 1 >= found.line);
+    for (line, content) in lines {
+        if content.contains(":\u{a0}") || content.trim_start_matches([' ', '-']).starts_with('\u{a0}') {
+            let message = "this line has a no-break space (U+00A0): replace it with an ordinary space".to_owned();
+            return Problem { line, column: 1, message, ..found };
+        }
+    }
+    found
+}
+
 pub(super) const TOO_LARGE: &str = "it is too large or too deeply nested once its aliases are expanded";
 
 /// Fragments of parser errors, and the messages shown to the user instead.

@@ -154,3 +154,9 @@ fn a_value_of_the_wrong_type_is_reported_where_it_stands() {
         assert!(problem.starts_with(&format!("f.yaml:{expected}")), "{problem}");
     }
 }
+
+#[test]
+fn a_no_break_space_is_named_at_its_line() {
+    let problem = parse_all("web.yaml", "apiVersion:\u{a0}v1\nkind: Pod\n").unwrap_err();
+    assert!(problem.line == 1 && problem.message.contains("U+00A0"), "{problem}");
+}

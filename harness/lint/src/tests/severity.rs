@@ -1,11 +1,12 @@
 //! Tests that severity follows from the consequence, and that findings with the same cause are merged.
 
 use crate::{check, one_per_cause};
-use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::{Manifest, built_in_kinds};
 use gauntlet_core::yaml;
 
 fn object(kind: &str, name: &str, rest: &str) -> String {
-    let version = if kind == "NetworkPolicy" { "networking.k8s.io/v1" } else { "v1" };
+    let known = built_in_kinds::all().iter().rfind(|known| known.name == kind);
+    let version = known.map_or("v1", |known| known.api_version);
     format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, {rest}}}\n")
 }
 
