@@ -10,6 +10,7 @@ use crate::digest::Digest;
 use crate::expected_failure::ExpectedFailure;
 use crate::finding::Finding;
 use crate::matrix::Matrix;
+use crate::migration::{self, Format, OLDEST_SCHEMA};
 use crate::proof::Proof;
 use crate::property::Compared;
 use crate::run::{ExitCode, RunId};
@@ -20,10 +21,12 @@ use crate::shard::Whole;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The version of the lines in `events.jsonl`. Raised when a reader of older lines would misunderstand newer ones.
-pub const SCHEMA: u32 = 3;
+/// The version of a saved run: of the lines in `events.jsonl`, and of the files of its scenarios. Raised when anything
+/// is renamed, removed or newly required. [`migration`] then converts the runs of the version before.
+pub const SCHEMA: u32 = 4;
 
 /// One line of `events.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -59,26 +62,44 @@ impl Record {
     }
 }
 
-/// Parses an `events.jsonl`. A last line truncated by a crash is ignored.
+/// Parses an `events.jsonl` of this or an earlier version. A last line truncated by a crash is ignored.
 ///
 /// # Errors
 /// The line number and the reason why the line is not an event.
 pub fn parse(text: &str) -> Result<Vec<Record>, String> {
+    parse_with_format(text).map(|(records, _)| records)
+}
+
+/// Like [`parse`], and also returns the format in which the run was saved.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), String> {
     #[derive(Deserialize)]
     struct Version {
         schema: u32,
     }
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    let record = |line: &str| match serde_json::from_str::<Version>(line) {
-        Ok(Version { schema: SCHEMA }) => Record::from_line(line),
-        Ok(Version { schema }) => Err(format!("it has schema version {schema}, and this program reads only {SCHEMA}")),
+    let schemas = each_line(whole.lines(), |line| match serde_json::from_str::<Version>(line) {
+        Ok(Version { schema: schema @ OLDEST_SCHEMA..=SCHEMA }) => Ok(schema),
+        Ok(Version { schema }) => {
+            Err(format!("it has schema version {schema}, and this program reads {OLDEST_SCHEMA} to {SCHEMA}"))
+        }
         Err(error) => Err(format!("not an event: {error}")),
-    };
-    whole
-        .lines()
-        .enumerate()
-        .map(|(n, line)| record(line).map_err(|error| format!("line {}: {error}", n + 1)))
-        .collect()
+    })?;
+    if schemas.iter().all(|schema| *schema == SCHEMA) {
+        return Ok((each_line(whole.lines(), Record::from_line)?, Format::Current));
+    }
+    let invalid = |error: serde_json::Error| format!("not an event of schema {OLDEST_SCHEMA}: {error}");
+    let mut events = each_line(whole.lines(), |line| serde_json::from_str::<Value>(line).map_err(invalid))?;
+    let format = migration::from_schema_3(&mut events);
+    let record = |event| Ok(Record { schema: SCHEMA, ..serde_json::from_value(event).map_err(invalid)? });
+    Ok((each_line(events.into_iter(), record)?, format))
+}
+
+/// Converts each line, and adds its number to the first error.
+fn each_line<L, T>(lines: impl Iterator<Item = L>, convert: impl Fn(L) -> Result<T, String>) -> Result<Vec<T>, String> {
+    (1..).zip(lines).map(|(number, line)| convert(line).map_err(|error| format!("line {number}: {error}"))).collect()
 }
 
 /// Describes a run; recorded once at its start.
@@ -473,8 +494,8 @@ mod tests {
     }
 
     /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. The schema allows
-    /// unknown fields, because readers should ignore them. If existing readers would misinterpret a change, raise
-    /// `SCHEMA` before regenerating.
+    /// unknown fields, because readers should ignore them. The integration tests in `saved_runs` tell whether a
+    /// change needs a new `SCHEMA`.
     ///
     /// This crate derives `JsonSchema` only for tests, which shortens the program's build.
     #[test]
@@ -490,15 +511,17 @@ mod tests {
     #[test]
     fn a_line_names_its_event_and_schema() {
         let line = Record::new(5, Event::Interrupted).to_line().unwrap();
-        assert_eq!(line, r#"{"schema":3,"at_ms":5,"event":"interrupted"}"#);
+        assert_eq!(line, format!(r#"{{"schema":{SCHEMA},"at_ms":5,"event":"interrupted"}}"#));
     }
 
     #[test]
-    fn only_the_current_schema_is_parsed() {
-        let now = r#"{"schema":3,"at_ms":5,"event":"interrupted"}"#;
+    fn schemas_that_are_too_old_or_too_new_are_refused() {
+        let now = Record::new(5, Event::Interrupted).to_line().unwrap();
         assert_eq!(parse(&format!("{now}\n{{\"schema\":3,\"at_")).unwrap(), [Record::new(5, Event::Interrupted)]);
-        let error = parse("{\"schema\":2,\"at_ms\":5,\"event\":\"whatever\"}\n").unwrap_err();
-        assert_eq!(error, "line 1: it has schema version 2, and this program reads only 3");
+        for schema in [2, SCHEMA + 1] {
+            let error = parse(&format!("{{\"schema\":{schema},\"at_ms\":5,\"event\":\"whatever\"}}\n")).unwrap_err();
+            assert_eq!(error, format!("line 1: it has schema version {schema}, and this program reads 3 to {SCHEMA}"));
+        }
         assert!(parse(&format!("{now}\n{{}}\n")).unwrap_err().starts_with("line 2: not an event"));
     }
 }

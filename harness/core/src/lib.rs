@@ -23,6 +23,7 @@
 //! - [`address`], [`connections`]: addresses in settings, and the call graph of the workloads
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
+//! - [`migration`]: converts runs that earlier versions have saved
 //! - [`credentials`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
 //! - [`ingress_probe`]: the results of the agent's requests to an ingress proxy
@@ -72,6 +73,7 @@ pub mod interval;
 pub mod inventory;
 pub mod manifests;
 pub mod matrix;
+pub mod migration;
 pub mod names;
 pub mod node_agent;
 pub mod placement;

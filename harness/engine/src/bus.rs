@@ -4,6 +4,7 @@
 use gauntlet_core::duration::micros;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Consumer, Event, Record};
+use gauntlet_core::migration::Format;
 use gauntlet_core::{Error, Redactor, event};
 use std::fs::File;
 use std::io::Write;
@@ -119,9 +120,17 @@ fn redacted(record: Record, redactor: &Redactor) -> Record {
 /// # Errors
 /// The file cannot be read, or a line is not a valid event. A last line truncated by a crash is tolerated.
 pub fn read(path: &Path) -> Result<Vec<Record>, Error> {
+    read_with_format(path).map(|(records, _)| records)
+}
+
+/// Like [`read`], and also returns the format of the run's other files.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_with_format(path: &Path) -> Result<(Vec<Record>, Format), Error> {
     let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
-    event::parse(&text).map_err(unreadable)
+    event::parse_with_format(&text).map_err(unreadable)
 }
 
 /// Like [`read`], but much faster: returns only the events that say what was tested and how it ended.

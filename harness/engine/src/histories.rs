@@ -6,9 +6,11 @@ use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 use gauntlet_core::checks::SavedInput;
 use gauntlet_core::error::WithContext;
+use gauntlet_core::migration::Format;
 use gauntlet_core::{Error, Redactor};
 use gauntlet_histories::history::History;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::fs::OpenOptions;
 use std::io::{Read as _, Write as _};
 use std::path::Path;
@@ -25,26 +27,27 @@ pub type ClientHistories = BTreeMap<String, (String, History)>;
 /// The file cannot be written.
 pub fn write(directory: &Path, client: &str, text: &str) -> Result<String, Error> {
     let name = format!("{client}.jsonl.gz");
-    let path = directory.join(&name);
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-    let compressed = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish());
-    let written = compressed.and_then(|bytes| std::fs::write(&path, bytes));
-    written.with_context(|| format!("cannot write {}", path.display()))?;
+    write_compressed(&directory.join(&name), text)?;
     Ok(name)
 }
 
-/// Reads a history.
-///
-/// # Errors
-/// The file is not there or not a history.
-pub fn read(directory: &Path, name: &str) -> Result<History, Error> {
-    let path = directory.join(name);
-    let unreadable = |error: String| Error::input(format!("cannot read the history {}: {error}", path.display()));
+fn write_compressed(path: &Path, text: &str) -> Result<(), Error> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    let compressed = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish());
+    compressed.and_then(|bytes| std::fs::write(path, bytes)).with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// Reads a history, and converts its lines to the current format.
+fn history_text(directory: &Path, name: &str, format: Format) -> Result<String, Error> {
     if name.contains('/') {
-        return Err(unreadable("it is not in the scenario's directory".to_owned()));
+        return Err(unreadable_history(directory, name, "it is not in the scenario's directory"));
     }
-    let text = decompressed(&path).map_err(|error| unreadable(error.to_string()))?;
-    History::parse(&text).map_err(|error| unreadable(error.to_string()))
+    let text = decompressed(&directory.join(name)).map_err(|error| unreadable_history(directory, name, error))?;
+    Ok(format.history(&text).into_owned())
+}
+
+fn unreadable_history(directory: &Path, name: &str, why: impl Display) -> Error {
+    Error::input(format!("cannot read the history {}: {why}", directory.join(name).display()))
 }
 
 fn decompressed(path: &Path) -> std::io::Result<String> {
@@ -70,11 +73,35 @@ pub fn save_input(directory: &Path, saved: &SavedInput, redactor: &Redactor) -> 
 /// A scenario's check inputs, and the histories that they refer to, by file name.
 pub type SavedInputs = (Vec<SavedInput>, BTreeMap<String, History>);
 
-/// Loads a scenario's saved inputs for a recheck; `None` if there are none.
+/// Loads a scenario's saved inputs for a recheck; `None` if there are none. `format` is that of the run's events.
 ///
 /// # Errors
 /// A file cannot be read.
-pub fn saved_inputs(directory: &Path) -> Result<Option<SavedInputs>, Error> {
+pub fn saved_inputs(directory: &Path, format: Format) -> Result<Option<SavedInputs>, Error> {
+    let Some(inputs) = read_inputs(directory, format)? else { return Ok(None) };
+    let mut histories = BTreeMap::new();
+    for name in history_files(&inputs) {
+        let history = History::parse(&history_text(directory, name, format)?);
+        histories.insert(name.to_owned(), history.map_err(|error| unreadable_history(directory, name, error))?);
+    }
+    Ok(Some((inputs, histories)))
+}
+
+/// Rewrites a scenario's inputs and their histories in the current format.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn convert(directory: &Path, format: Format) -> Result<(), Error> {
+    let Some(inputs) = read_inputs(directory, format)? else { return Ok(()) };
+    for name in history_files(&inputs) {
+        write_compressed(&directory.join(name), &history_text(directory, name, format)?)?;
+    }
+    let lines: String = inputs.iter().map(|saved| format!("{}\n", serde_json::json!(saved))).collect();
+    write_compressed(&directory.join(INPUTS), &lines)
+}
+
+/// Reads the inputs in the current format. Those that cannot be converted are left out.
+fn read_inputs(directory: &Path, format: Format) -> Result<Option<Vec<SavedInput>>, Error> {
     let path = directory.join(INPUTS);
     if !path.exists() {
         return Ok(None);
@@ -83,16 +110,15 @@ pub fn saved_inputs(directory: &Path) -> Result<Option<SavedInputs>, Error> {
     let text = decompressed(&path).map_err(|error| unreadable(error.to_string()))?;
     let mut inputs = Vec::new();
     for (n, line) in text.lines().enumerate().filter(|(_, line)| !line.is_empty()) {
-        let saved = serde_json::from_str(line);
-        inputs.push(saved.map_err(|error| unreadable(format!("line {}: {error}", n + 1)))?);
+        let SavedInput { histories, input } =
+            serde_json::from_str(line).map_err(|error| unreadable(format!("line {}: {error}", n + 1)))?;
+        inputs.extend(format.input(input).map(|input| SavedInput { histories, input }));
     }
-    let mut histories = BTreeMap::new();
-    for name in inputs.iter().flat_map(|saved: &SavedInput| saved.histories.values()) {
-        if !histories.contains_key(name) {
-            histories.insert(name.clone(), read(directory, name)?);
-        }
-    }
-    Ok(Some((inputs, histories)))
+    Ok(Some(inputs))
+}
+
+fn history_files(inputs: &[SavedInput]) -> BTreeSet<&str> {
+    inputs.iter().flat_map(|saved| saved.histories.values()).map(String::as_str).collect()
 }
 
 #[cfg(test)]
@@ -113,7 +139,7 @@ mod tests {
     }
 
     fn inputs(directory: &Path) -> Vec<SavedInput> {
-        saved_inputs(directory).unwrap().unwrap().0
+        saved_inputs(directory, Format::Current).unwrap().unwrap().0
     }
 
     #[test]
@@ -125,7 +151,7 @@ mod tests {
         let redactor = Redactor::default();
         save_input(directory.path(), &saved(&name), &redactor).unwrap();
         save_input(directory.path(), &saved(&name), &redactor).unwrap();
-        let (inputs, histories) = saved_inputs(directory.path()).unwrap().unwrap();
+        let (inputs, histories) = saved_inputs(directory.path(), Format::Current).unwrap().unwrap();
         assert_eq!(inputs, [saved(&name), saved(&name)]);
         assert_eq!(histories[&name], History::parse(&text).unwrap());
     }
@@ -163,10 +189,10 @@ mod tests {
     #[test]
     fn missing_or_damaged_files_are_named() {
         let directory = tempfile::tempdir().unwrap();
-        assert!(saved_inputs(directory.path()).unwrap().is_none());
+        assert!(saved_inputs(directory.path(), Format::Current).unwrap().is_none());
         let redactor = Redactor::default();
         save_input(directory.path(), &saved("gone.jsonl.gz"), &redactor).unwrap();
-        let says = |directory: &Path| saved_inputs(directory).unwrap_err().message;
+        let says = |directory: &Path| saved_inputs(directory, Format::Current).unwrap_err().message;
         assert!(says(directory.path()).contains("gone.jsonl.gz"), "{}", says(directory.path()));
         std::fs::write(directory.path().join("gone.jsonl.gz"), "no gzip").unwrap();
         assert!(says(directory.path()).contains("cannot read the history"), "{}", says(directory.path()));

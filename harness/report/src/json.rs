@@ -132,6 +132,7 @@ pub fn recheck(all: &[Recheck], errors: &[String]) -> Value {
             "before": recheck.old.word(),
             "after": recheck.new.word(),
             "changed_checks": Vec::from_iter(changed.map(|row| change(row.old.as_ref(), Some(&row.new)))),
+            "not_rechecked": Vec::from_iter(recheck.kept.iter().map(check)),
         })
     };
     json!({

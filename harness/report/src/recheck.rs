@@ -7,17 +7,24 @@ use gauntlet_core::terminal::printable;
 use gauntlet_core::words::plural;
 use std::fmt::Write as _;
 
-/// Renders each rechecked scenario. With `lists_unchanged`, unchanged results are listed instead of only counted.
-pub fn render(scenarios: &[Recheck], lists_unchanged: bool) -> String {
+/// The results that are listed one by one, instead of only counted.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Listed {
+    pub unchanged: bool,
+    pub not_rechecked: bool,
+}
+
+/// Renders each rechecked scenario.
+pub fn render(scenarios: &[Recheck], listed: Listed) -> String {
     let mut text = String::new();
     let (differ, same): (Vec<&Recheck>, Vec<&Recheck>) = scenarios.iter().partition(|recheck| recheck.differs());
     for recheck in differ.into_iter().chain(same) {
-        scenario(&mut text, recheck, lists_unchanged);
+        scenario(&mut text, recheck, listed);
     }
     printable(&text)
 }
 
-fn scenario(text: &mut String, recheck: &Recheck, lists_unchanged: bool) {
+fn scenario(text: &mut String, recheck: &Recheck, listed: Listed) {
     let old = recheck.old.word();
     let new = recheck.new.word();
     let verdict = if old == new { format!("{new}, as before") } else { format!("{old} → {new}") };
@@ -25,11 +32,11 @@ fn scenario(text: &mut String, recheck: &Recheck, lists_unchanged: bool) {
     for (old, new) in &recheck.controls {
         let _ = writeln!(text, "  baseline: {} → {}", control(old), control(new));
     }
-    for row in recheck.rows.iter().filter(|row| lists_unchanged || row.differs()) {
+    for row in recheck.rows.iter().filter(|row| listed.unchanged || row.differs()) {
         result(text, row);
     }
     let same = recheck.rows.iter().filter(|row| !row.differs()).count();
-    if same > 0 && !lists_unchanged {
+    if same > 0 && !listed.unchanged {
         let _ = writeln!(text, "  {} unchanged", plural(same, "result"));
     }
     if recheck.rows.is_empty() && recheck.controls.is_empty() {
@@ -39,13 +46,15 @@ fn scenario(text: &mut String, recheck: &Recheck, lists_unchanged: bool) {
         let mut promises: Vec<&str> = recheck.kept.iter().map(|result| result.check.promise.as_str()).collect();
         promises.sort_unstable();
         promises.dedup();
-        let number = recheck.kept.len();
+        let results = if let [_] = recheck.kept[..] {
+            "1 result was".to_owned()
+        } else {
+            format!("{} results were", recheck.kept.len())
+        };
         let promises = promises.join(", ");
-        let _ = writeln!(
-            text,
-            "  {number} results were not rechecked, since no data was saved for them; promises: {promises}"
-        );
-        for kept in recheck.kept.iter().filter(|_| lists_unchanged) {
+        let _ =
+            writeln!(text, "  {results} not rechecked, since the run lacks the data for that; promises: {promises}");
+        for kept in recheck.kept.iter().filter(|_| listed.not_rechecked) {
             let _ = writeln!(text, "    {} ({})", kept.check.title(), word(kept));
         }
     }
@@ -81,7 +90,7 @@ mod tests {
 
     #[test]
     fn differences_come_first_with_what_was_seen_then_and_now() {
-        let text = render(&[checked("a", Outcome::Passed), checked("b", Outcome::Failed)], false);
+        let text = render(&[checked("a", Outcome::Passed), checked("b", Outcome::Failed)], Listed::default());
         let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: \
                         passed → failed\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
@@ -92,9 +101,9 @@ mod tests {
     #[test]
     fn results_without_saved_data_are_reported() {
         let seen = observations(Outcome::Passed);
-        let text = render(&[recheck("a", &seen.judge(), &seen, &[])], true);
+        let text = render(&[recheck("a", &seen.judge(), &seen, &[])], Listed { unchanged: false, not_rechecked: true });
         assert!(text.contains("no data was saved for a recheck"), "{text}");
-        assert!(text.contains("1 results were not rechecked"), "{text}");
+        assert!(text.contains("1 result was not rechecked"), "{text}");
         assert!(
             text.contains("promises: redis.failover\n    a replica takes over from the lost primary (passed)"),
             "{text}"

@@ -171,7 +171,10 @@ fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording(
 #[test]
 fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
     for directory in recordings() {
-        let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&directory).unwrap().unwrap();
+        let (inputs, histories) =
+            gauntlet_engine::histories::saved_inputs(&directory, gauntlet_core::migration::Format::Current)
+                .unwrap()
+                .unwrap();
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Passed);

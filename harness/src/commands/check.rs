@@ -4,11 +4,12 @@ use crate::cli::CheckArgs;
 use crate::console::{print_json, print_line};
 use gauntlet_core::checks::Checked;
 use gauntlet_core::checks::recheck::{Recheck, recheck};
+use gauntlet_core::migration::Format;
 use gauntlet_core::{Error, ExitCode, Verdict};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{bus, histories};
 use gauntlet_report::model::ScenarioOutcome;
-use gauntlet_report::recheck as report;
+use gauntlet_report::recheck::{self as report, Listed};
 use gauntlet_report::{RunModel, json};
 
 /// # Errors
@@ -16,7 +17,8 @@ use gauntlet_report::{RunModel, json};
 /// rechecked.
 pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let path = super::run_directory(&arguments.run)?;
-    let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
+    let (records, format) = bus::read_with_format(&path.join("events.jsonl"))?;
+    let run = RunModel::from_records(&records);
     let directory = Directory::existing(path);
     let outcomes = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
     // Skip the overall outcome of `gauntlet search`. A search saves histories only for the failures that it found, and
@@ -26,7 +28,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let mut rechecked = Vec::<Recheck>::new();
     let mut unreadable = Vec::<Error>::new();
     for outcome in outcomes {
-        match recheck_inputs(&directory, outcome) {
+        match recheck_inputs(&directory, outcome, format) {
             Ok(checked) => {
                 has_saved_inputs |= checked.is_some();
                 let checked = checked.unwrap_or_default();
@@ -35,12 +37,17 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
             Err(error) => unreadable.push(error.doing(format!("{} was not checked", outcome.scenario))),
         }
     }
+    // Earlier versions saved the inputs of fewer checks, so the reader cannot know which results are only copied.
+    let listed = Listed { unchanged: arguments.all, not_rechecked: arguments.all || format != Format::Current };
     if !has_saved_inputs && unreadable.is_empty() {
+        if listed.not_rechecked {
+            print_line(report::render(&rechecked, listed).trim_end());
+        }
         let error = format!("{} contains nothing to recheck", directory.path().display());
         let hint = "scenarios save the inputs of their checks in scenarios/<name>/check-inputs.jsonl.gz";
         return Err(Error::input(error).hint(hint));
     }
-    print_line(report::render(&rechecked, arguments.all).trim_end());
+    print_line(report::render(&rechecked, listed).trim_end());
     print_json(|| json::recheck(&rechecked, &Vec::from_iter(unreadable.iter().map(Error::to_string))));
     let differing = rechecked.iter().filter(|recheck| recheck.differs()).count();
     match (differing, rechecked.len()) {
@@ -55,9 +62,13 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
 }
 
 /// Rechecks the saved inputs of a scenario; `None` if it saved none.
-fn recheck_inputs(directory: &Directory, outcome: &ScenarioOutcome) -> Result<Option<Vec<Checked>>, Error> {
+fn recheck_inputs(
+    directory: &Directory,
+    outcome: &ScenarioOutcome,
+    format: Format,
+) -> Result<Option<Vec<Checked>>, Error> {
     let scenario = &outcome.scenario;
-    let Some((inputs, histories)) = histories::saved_inputs(&directory.scenario(scenario))? else {
+    let Some((inputs, histories)) = histories::saved_inputs(&directory.scenario(scenario), format)? else {
         return Ok(None);
     };
     let readers = gauntlet_scenarios::registry::readers();

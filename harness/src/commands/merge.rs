@@ -5,13 +5,14 @@ use crate::cli::MergeArgs;
 use crate::console::{self, print_json, print_line};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::migration::Format;
 use gauntlet_core::{Error, ExitCode, shard};
-use gauntlet_engine::bus;
 use gauntlet_engine::directory::Directory;
+use gauntlet_engine::{bus, histories};
 use gauntlet_report::audit::{self, AuditShard, Audited};
 use gauntlet_report::merge::{self, Part};
-use gauntlet_report::{json, junit, markdown, table};
-use std::collections::BTreeSet;
+use gauntlet_report::{RunModel, json, junit, markdown, table};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// The file in which a shard of an audit saves its results.
@@ -71,10 +72,16 @@ fn open_summary(arguments: &MergeArgs) -> Result<Option<markdown::Writer>, Error
 }
 
 fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Directory), Error> {
-    let part = |directory: &PathBuf| {
-        Ok(Part { directory: directory.display().to_string(), records: bus::read(&directory.join("events.jsonl"))? })
-    };
-    let parts: Vec<Part> = shards.iter().map(part).collect::<Result<_, Error>>()?;
+    let mut parts = Vec::new();
+    let mut older_scenarios = BTreeMap::new();
+    for shard in shards {
+        let (records, format) = bus::read_with_format(&shard.join("events.jsonl"))?;
+        if format != Format::Current {
+            let outcomes = RunModel::from_records(&records).outcomes;
+            older_scenarios.extend(outcomes.into_iter().map(|outcome| (outcome.scenario, format)));
+        }
+        parts.push(Part { directory: shard.display().to_string(), records });
+    }
     let schedules: Vec<(&PathBuf, String)> =
         shards.iter().zip(&parts).flat_map(|(shard, part)| std::iter::repeat(shard).zip(found_files(part))).collect();
     let id = run_id::unused(&arguments.report);
@@ -89,6 +96,10 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Dir
         if shard.is_dir() {
             copy(&shard, &directory.path().join(part)).with_context(|| format!("cannot copy {}", shard.display()))?;
         }
+    }
+    // The merged events have the current format, and a scenario's files are read in the format of the events.
+    for (scenario, format) in older_scenarios {
+        histories::convert(&directory.scenario(&scenario), format)?;
     }
     for (shard, file) in &schedules {
         let copied = std::fs::copy(shard.join(file), directory.path().join(file));

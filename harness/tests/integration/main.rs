@@ -24,6 +24,7 @@ mod programs;
 mod recheck;
 mod renderers;
 mod report;
+mod saved_runs;
 mod support;
 mod systems;
 mod tidy;
@@ -60,6 +61,7 @@ fn main() -> std::process::ExitCode {
         output::tests(),
         installed::tests(),
         recheck::tests(),
+        saved_runs::tests(),
         experiment_files::tests(),
         workflows::tests(),
         contract::tests(),

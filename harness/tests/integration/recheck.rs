@@ -134,7 +134,7 @@ fn an_untouched_run_is_the_same() {
         &[
             "redis.failover: passed, as before",
             "writes to redis that a replica acknowledged are not lost: passed",
-            "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
+            "1 result was not rechecked, since the run lacks the data for that; promises: redis.failover",
             "the system returns to its steady state (passed)",
             "rechecked: no result changed",
         ],

@@ -6,6 +6,7 @@ use crate::schedule::{self, Schedule};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render;
 use gauntlet_core::Error;
+use gauntlet_core::migration;
 use gauntlet_core::problem::Problem;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -76,6 +77,7 @@ fn has_steps(file: &Path) -> bool {
 pub fn read(path: &Path) -> Result<&'static Test, Error> {
     let file = path.strip_prefix(".").unwrap_or(path).display().to_string();
     let text = gauntlet_confinement::text(&file, gauntlet_confinement::open(path)?)?;
+    let text = migration::schedule::converted(&path.file_name().unwrap_or_default().to_string_lossy(), text);
     let entries = schedule::parse(&file, &text).map_err(|problem| unusable(&problem))?;
     if entries.is_empty() {
         return Err(Error::input(format!("the test {file} is empty")).hint("give it `steps`, or remove it"));

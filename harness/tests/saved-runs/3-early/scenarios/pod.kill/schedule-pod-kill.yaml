@@ -1,0 +1,6 @@
+experiments:
+  - name: pod-kill
+    steps:
+      - faults:
+          - {kill: till}
+        meanwhile: [await-steady]
