@@ -2,6 +2,7 @@
 
 use clap::Args;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
+use gauntlet_core::redact::{REDACTED, helm};
 use gauntlet_core::{Error, dns};
 use std::path::{Path, PathBuf};
 
@@ -48,6 +49,19 @@ fn api(text: &str) -> Result<String, &'static str> {
 }
 
 impl ChartArgs {
+    /// Checks the arguments of `--set` or a similar option.
+    ///
+    /// # Errors
+    /// An argument was copied from a report that has withheld its value.
+    pub fn check_not_withheld(arguments: &[String]) -> Result<(), Error> {
+        let withheld: Vec<&str> = arguments.iter().flat_map(|argument| helm::withheld_keys(argument)).collect();
+        if withheld.is_empty() {
+            return Ok(());
+        }
+        Err(Error::input(format!("the command has {REDACTED} in place of the values of {}", withheld.join(", ")))
+            .hint("reports withhold values that may be secret; pass the values of the first run again"))
+    }
+
     pub fn settings(&self) -> Settings {
         Settings {
             values: self.values.clone(),
@@ -75,8 +89,10 @@ impl ChartArgs {
     /// Checks that the options have an effect on these inputs.
     ///
     /// # Errors
-    /// No input is a chart, or `--version` or `--release-name` does not apply to exactly one chart.
+    /// No input is a chart, `--version` or `--release-name` does not apply to exactly one chart, or `--set` was copied
+    /// from a report without its value.
     pub fn check(&self, inputs: &[impl AsRef<Path>]) -> Result<(), Error> {
+        Self::check_not_withheld(&self.set)?;
         let paths = || inputs.iter().map(|input| input.as_ref());
         if let Some((option, path)) = self.first_chart_option().zip(paths().next()).filter(|_| !paths().any(is_chart)) {
             return Err(Error::input(format!("{option} is for Helm charts, and {} is not one", path.display())));

@@ -1,12 +1,10 @@
 //! Builds the *rerun command*, which reports show so that the user can repeat a run or one of its scenarios.
 
 use crate::cli::{KeepClusters, RunArgs};
-use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
 use gauntlet_experiments::custom::Test;
 use gauntlet_experiments::search::Settings;
 use gauntlet_scenarios::registry;
-use serde_json::Value;
 use std::fmt::Display;
 use std::path::Path;
 use std::time::Duration;
@@ -48,13 +46,6 @@ pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
     argv.options("--seed", arguments.seed);
     argv.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
     argv.joined()
-}
-
-/// Redacts the values of `--set` that look like secrets, or that occur as secrets in the rendered `objects`.
-pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Value>) {
-    let redactor = Redactor::default();
-    redactor.learn(objects);
-    set.iter_mut().for_each(|values| *values = redactor.text(values));
 }
 
 /// The options that affect how a scenario runs.

@@ -2,14 +2,14 @@
 
 use super::plan::{RunPlan, list};
 use super::providers::{self, CommandLineProvider, Details, PreparedRun};
-use super::rerun::{redact, rerun_command, search_options, unsharded_command};
+use super::rerun::{rerun_command, search_options, unsharded_command};
 use super::schedule;
-use crate::cli::{KeepClusters, RunArgs};
+use crate::cli::{ChartArgs, KeepClusters, RunArgs};
 use crate::console::{print_json, print_line};
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::shard::Whole;
-use gauntlet_core::{Error, ExitCode, Seed};
+use gauntlet_core::{Error, ExitCode, Redactor, Seed};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
@@ -40,6 +40,7 @@ pub async fn run(arguments: RunArgs, search: Option<Settings>, verbose: bool) ->
 
 async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: bool) -> Result<ExitCode, Error> {
     let timeout = Timeout::new(arguments.timeout);
+    ChartArgs::check_not_withheld(&arguments.from_set)?;
     let wanted_versions = arguments.kind.versions()?;
     arguments.chart.kube_version = wanted_versions.first().map(Kubernetes::to_string);
     if arguments.list {
@@ -95,8 +96,11 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let system = system.expecting_failures(expected_failures);
     let directory = Directory::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &directory, summary, verbose));
-    let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
-    redact(&mut arguments.chart.set, rendered);
+    let set = [&arguments.chart.set[..], &arguments.from_set].concat();
+    let of_charts = with_charts(Redactor::default(), &system, &set);
+    for argument in arguments.chart.set.iter_mut().chain(&mut arguments.from_set) {
+        *argument = of_charts.set_argument(argument);
+    }
     let rerun = rerun_command(&arguments, system.overlay_option(), &tests);
     let rerun = RerunCommand { search: search.map(search_options), ..rerun };
     let part_of = arguments.shard.map(|shard| Whole {
@@ -106,7 +110,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         allow_empty: arguments.allow_empty,
         has_chart: !system.charts().is_empty(),
     });
-    let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
+    let redactor = with_charts(gauntlet_engine::redactor(&system.contract, &rerun, &planned), &system, &set);
     console::redact_with(redactor.clone());
     // An existing cluster reports its version with a vendor suffix, such as `v1.32.7-eks-4f2`.
     let cluster_version = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
@@ -141,6 +145,14 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         state_dir: gauntlet_provider_embedded::default_state_dir(),
     };
     engine_run(options, vec![Box::new(reporters)], interrupted).await
+}
+
+/// Teaches a redactor the objects of the charts of both releases, and the arguments of `--set` and `--from-set`.
+fn with_charts(redactor: Redactor, system: &System, set: &[String]) -> Redactor {
+    let charts = system.charts().into_iter().chain(system.previous.iter().flat_map(|previous| previous.charts()));
+    redactor.learn(charts.flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks)));
+    redactor.learn_chart(&[], set);
+    redactor
 }
 
 /// Creates the run's reporters.

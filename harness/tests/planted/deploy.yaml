@@ -5,7 +5,7 @@ stringData:
   VALUE: plnt-secret-object-1
   URL: redis://app:plnt-secret-url-2@cache:6379
   ODD: 'plnt-odd&<Zr>=/+ %w9'
-  SHORT: k9Q2z
+  SHORT: k9Q
   LONG: plnt-LONGbbbbbbbbbbccccccccccddddddddddeeeeeeeeeeffffffffffgggggggggghhhhhhhhhhiiiiiiiiiijjjjjjjjjj
   MULTI: |
     plnt-words of a line, and more

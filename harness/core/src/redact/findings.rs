@@ -6,23 +6,64 @@ use serde_json::{Map, Value};
 
 type Redact<'a> = &'a dyn Fn(&str) -> String;
 
-/// Redacts every string with `redact_all`, except in findings. A finding's code is never changed. If a finding's values
-/// contain no secret, its message and summary are only redacted with `redact_known`.
-pub fn each_string(value: &mut Value, redact_known: Redact<'_>, redact_all: Redact<'_>) {
+/// The fields of events that hold only names, paths and Gauntlet's own wording. A setting may have any word as its
+/// value, and must not take that word out of these.
+const OWN_FIELDS: [&str; 19] = [
+    "after",
+    "command",
+    "diagnostics",
+    "during",
+    "event",
+    "failure",
+    "fault",
+    "id",
+    "kind",
+    "logs",
+    "options",
+    "path",
+    "promise",
+    "promises",
+    "rerun",
+    "scenario",
+    "scenarios",
+    "summary",
+    "title",
+];
+
+/// Three ways to redact a string, of which each finds more than the one before.
+pub struct Redactions<'a> {
+    /// Finds the values of secrets.
+    pub secrets: Redact<'a>,
+    /// Also finds text that looks like a secret.
+    pub patterns: Redact<'a>,
+    /// Also finds the values of settings.
+    pub all: Redact<'a>,
+}
+
+/// Redacts every string of an event. A finding's code is never changed. If a finding's values contain no secret, its
+/// message and summary lose only the values of secrets.
+pub fn each_string(value: &mut Value, redact: &Redactions<'_>) {
     match value {
-        Value::String(text) => *text = redact_all(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| each_string(item, redact_known, redact_all)),
+        Value::String(text) => *text = (redact.all)(text),
+        Value::Array(items) => items.iter_mut().for_each(|item| each_string(item, redact)),
         Value::Object(fields) if ["code", "values", "message"].iter().all(|key| fields.contains_key(*key)) => {
-            finding(fields, redact_known, redact_all);
+            finding(fields, redact);
         }
-        Value::Object(fields) => fields.values_mut().for_each(|field| each_string(field, redact_known, redact_all)),
+        Value::Object(fields) => {
+            let own = Redactions { all: redact.patterns, ..*redact };
+            for (name, field) in fields {
+                each_string(field, if OWN_FIELDS.contains(&name.as_str()) { &own } else { redact });
+            }
+        }
         _ => {}
     }
 }
 
-fn finding(fields: &mut Map<String, Value>, redact_known: Redact<'_>, redact_all: Redact<'_>) {
+fn finding(fields: &mut Map<String, Value>, redact: &Redactions<'_>) {
     let original = fields["values"].clone();
-    each_string(&mut fields["values"], redact_known, redact_all);
+    // The names of values are not those of fields: a value named `command` is the user's.
+    let values = fields["values"].as_object_mut().into_iter().flat_map(|values| values.values_mut());
+    values.for_each(|value| each_string(value, redact));
     let changed = changes(&original, &fields["values"]);
     for key in ["message", "summary"] {
         let Some(Value::String(sentence)) = fields.get_mut(key) else { continue };
@@ -30,7 +71,7 @@ fn finding(fields: &mut Map<String, Value>, redact_known: Redact<'_>, redact_all
         // sentence. Replace each changed value with its redacted form first.
         let replaced =
             changed.iter().fold(sentence.clone(), |text, (before, after)| text.replace(before.trim(), after.trim()));
-        *sentence = if changed.is_empty() { redact_known(&replaced) } else { redact_all(&replaced) };
+        *sentence = if changed.is_empty() { (redact.secrets)(&replaced) } else { (redact.all)(&replaced) };
     }
 }
 

@@ -83,10 +83,7 @@ pub fn forms(value: &[u8]) -> Vec<String> {
     if value.len() <= LONGEST_ENCODED {
         forms.extend(aligned(padded.as_bytes()));
         forms.push(STANDARD.encode(&padded));
-        let hex = value.iter().fold(String::new(), |mut hex, byte| {
-            let _ = write!(hex, "{byte:02x}");
-            hex
-        });
+        let hex = hex(value);
         forms.push(hex.to_uppercase());
         forms.push(hex);
     }
@@ -95,6 +92,21 @@ pub fn forms(value: &[u8]) -> Vec<String> {
     }
     forms.extend([URL_SAFE_NO_PAD.encode(value), padded]);
     forms
+}
+
+/// The most usual of the [`forms`] that are not the value itself: base64 and hex.
+pub fn encoded(value: &[u8]) -> Vec<String> {
+    let mut forms = aligned(value);
+    forms.dedup();
+    forms.extend([STANDARD.encode(value), hex(value)]);
+    forms
+}
+
+fn hex(value: &[u8]) -> String {
+    value.iter().fold(String::new(), |mut hex, byte| {
+        let _ = write!(hex, "{byte:02x}");
+        hex
+    })
 }
 
 /// The value as lists of hex or decimal bytes, as in dumps.

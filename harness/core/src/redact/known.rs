@@ -1,14 +1,15 @@
 //! Finds known secret values in their common encodings.
 
-use super::learned::{Candidate, Entry, Learned};
+use super::learned::{Entry, Learned};
+use super::public::Public;
 use super::spans::{self, Span};
-use super::view::{self, View};
-use super::{forms, harmless, tokens};
+use super::withheld::{self, Withheld};
+use super::{forms, harmless, tokens, view, vocabulary};
 use aho_corasick::{AhoCorasick, MatchKind};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-/// Shorter values are not searched for: they would match everywhere.
+/// Shorter values are searched for only as whole words, like the values of settings.
 const SHORTEST: usize = 6;
 
 /// Minimum length for a value to be matched across line breaks. Shorter values would match unrelated adjacent words.
@@ -33,30 +34,6 @@ const COMMON: [&str; 14] = [
     "postgresql",
 ];
 
-/// Values that are not searched for even if a variable or an option with a secret-like name has them. They are ordinary
-/// words, as in `AUTH=enabled`, or default passwords that are just a program's name. This list does not apply to the
-/// values of Secrets.
-const COMMON_OUTSIDE_SECRETS: [&str; 18] = [
-    "enabled",
-    "optional",
-    "internal",
-    "external",
-    "invalid",
-    "missing",
-    "expired",
-    "unknown",
-    "changeme",
-    "example",
-    "mariadb",
-    "mongodb",
-    "rabbitmq",
-    "cassandra",
-    "clickhouse",
-    "grafana",
-    "prometheus",
-    "elastic",
-];
-
 /// The secret values that have been learned so far, and the Aho-Corasick matchers that find all of them in one pass.
 #[derive(Debug, Clone, Default)]
 pub struct Known {
@@ -64,9 +41,10 @@ pub struct Known {
     finder: Option<AhoCorasick>,
     /// Matches the values that are long enough to be wrapped across lines.
     wrapped_finder: Option<AhoCorasick>,
-    /// Object names, labels and image names. Such a name is not learned as a secret even if it is the value of a
-    /// secret-like key, as in `auth-secret: orders-login`.
-    names: BTreeSet<String>,
+    /// Such a name is not learned as a secret even if it is the value of a secret-like key, as in
+    /// `auth-secret: orders-login`.
+    names: Public,
+    withheld: Withheld,
     /// Matches public names. A secret value is not redacted where it is part of one.
     public: Option<AhoCorasick>,
     short: BTreeSet<String>,
@@ -76,25 +54,24 @@ impl Known {
     /// A copy extended with the learned values.
     pub fn with(&self, learned: Learned, public: &BTreeSet<String>) -> Self {
         let mut extended = self.clone();
-        extended.names.extend(learned.names.iter().map(|name| name.to_lowercase()));
+        extended.names.extend(learned.names.into_iter().chain(public.iter().cloned()));
+        extended.withheld.extend(learned.settings, &extended.names);
         let is_public = |text: &str| COMMON.contains(&text) || public.contains(text);
         let length = |value: &[u8]| plain(value).len();
-        let is_short =
-            |entry: &&Entry| (1..SHORTEST).contains(&length(&entry.value)) && !is_public(&plain(&entry.value));
+        let is_short = |entry: &&Entry| {
+            (1..withheld::SHORTEST).contains(&length(&entry.value)) && !is_public(&plain(&entry.value))
+        };
         extended.short.extend(learned.secrets.iter().filter(is_short).map(|entry| entry.name.clone()));
-        let candidate_values = learned
-            .candidates
-            .into_iter()
-            .filter(|candidate| extended.is_distinctive(candidate))
-            .map(|candidate| candidate.value.into_bytes());
+        let candidate_values =
+            learned.candidates.into_iter().filter(|value| extended.is_distinctive(value)).map(String::into_bytes);
         let within: Vec<Vec<u8>> = learned.secrets.iter().flat_map(|entry| extended.within(&entry.value)).collect();
         let values = learned.secrets.into_iter().map(|entry| entry.value).chain(candidate_values).chain(within);
         let parts = values.flat_map(|value| forms::parts(&value));
         let worth_redacting = parts.filter(|part| length(part) >= SHORTEST && !is_public(&plain(part)));
         let new_forms: Vec<String> = worth_redacting.flat_map(|part| forms::forms(&part)).collect();
         extended.forms.extend(new_forms);
+        extended.public = extended.public.or_else(|| public_finder(public));
         if extended.forms.len() > self.forms.len() {
-            extended.public = public_finder(public);
             extended.finder = finder(&extended.forms);
             let joined =
                 |form: &String| view::joined(form.as_bytes()).map_or(form.clone().into_bytes(), |view| view.bytes);
@@ -108,20 +85,18 @@ impl Known {
     /// Returns the random-looking words in a Secret's value. The value may be a whole configuration file, of which a
     /// program logs only the password.
     fn within(&self, document: &[u8]) -> Vec<Vec<u8>> {
-        let candidate = |token: &str| Candidate { value: token.to_owned(), is_sure: false };
-        let candidates = std::str::from_utf8(document).into_iter().flat_map(tokens::random_words).map(candidate);
-        candidates.filter(|token| self.is_distinctive(token)).map(|token| token.value.into_bytes()).collect()
+        let words = std::str::from_utf8(document).into_iter().flat_map(tokens::random_words);
+        words.filter(|word| self.is_distinctive(word)).map(Vec::from).collect()
     }
 
-    /// Whether a candidate value is worth searching for: not an object name, a path or a common word.
-    fn is_distinctive(&self, candidate: &Candidate) -> bool {
-        let text = plain(candidate.value.as_bytes());
-        let is_word =
-            || text.len() < 12 && text.bytes().all(|byte| byte.is_ascii_alphabetic() || b"._-".contains(&byte));
-        !self.names.contains(&text)
-            && !COMMON_OUTSIDE_SECRETS.contains(&text.as_str())
-            && !harmless::is_path(&candidate.value)
-            && (candidate.is_sure || !is_word())
+    /// Whether a candidate value is worth searching for: not a name, a path or a common word.
+    fn is_distinctive(&self, candidate: &str) -> bool {
+        let text = candidate.trim();
+        !self.names.is_name(text) && !vocabulary::is_common(text) && !harmless::is_path(text)
+    }
+
+    pub fn public(&self) -> &Public {
+        &self.names
     }
 
     /// Returns the keys of Secrets whose values are too short to search for, each as `KEY of NAMESPACE/NAME`.
@@ -129,24 +104,20 @@ impl Known {
         &self.short
     }
 
-    /// The text with the known values redacted.
-    pub fn without<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        spans::covered(text, self.found(text.as_bytes()))
+    /// The text with the known secrets redacted.
+    pub fn without_secrets<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        spans::covered(text, self.secrets_in(text.as_bytes()))
     }
 
-    /// Finds the spans of known values in the raw text and in its decoded views. JSON escapes are decoded twice, since
-    /// JSON is often nested in JSON.
-    fn found(&self, text: &[u8]) -> Vec<Span> {
-        let mut spans = self.read(text);
-        let in_text = |view: &View| self.read(&view.bytes).iter().map(|part| view.in_text(part)).collect::<Vec<Span>>();
-        let read = [view::percent_decoded(text), view::without_entities(text), view::without_colours(text)];
-        spans.extend(read.iter().flatten().flat_map(in_text));
-        if let Some(once) = view::unescaped(text) {
-            spans.extend(in_text(&once));
-            let twice = view::unescaped(&once.bytes);
-            spans.extend(twice.iter().flat_map(in_text).map(|part| once.in_text(&part)));
-        }
-        self.outside_of_names(spans, text)
+    /// The text with the known secrets and the values of withheld settings redacted.
+    pub fn without<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        let mut spans = self.secrets_in(text.as_bytes());
+        spans.extend(self.outside_of_names(self.withheld.found(text.as_bytes(), &self.names), text.as_bytes()));
+        spans::covered(text, spans)
+    }
+
+    fn secrets_in(&self, text: &[u8]) -> Vec<Span> {
+        self.outside_of_names(view::in_every_view(text, |text| self.read(text)), text)
     }
 
     /// Drops the matches that lie within a public name. For example, if `shopping` is a secret value, it is not

@@ -117,7 +117,7 @@ fn numeric_secret_is_not_redacted_inside_longer_numbers() {
 #[test]
 fn keys_whose_values_are_too_short_are_named() {
     let redactor = Redactor::with_exempt_names(["shop".to_owned()]);
-    let data = json!({"SHORT": "k9Q2z", "LONG": "long enough", "EMPTY": "", "NAMESPACE": "shop"});
+    let data = json!({"SHORT": "k9Q", "LONG": "long enough", "EMPTY": "", "NAMESPACE": "shop"});
     redactor.learn([&json!({"kind": "Secret", "metadata": {"name": "s", "namespace": "shop"}, "stringData": data})]);
     assert_eq!(redactor.too_short().into_iter().collect::<Vec<_>>(), ["SHORT of shop/s"]);
 }

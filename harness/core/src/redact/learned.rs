@@ -1,16 +1,33 @@
-//! Collects from Kubernetes objects the values that must be redacted everywhere: the values of Secrets, and other
-//! values that look like secrets or have a secret-like name. Also collects the names in those objects, which must stay
-//! readable.
+//! Collects from Kubernetes objects the values that must not appear in any text: those of Secrets and of settings.
+//! Also collects the names in those objects, which must stay readable.
 
-use super::object::{self, Sensitivity};
-use super::{keys, shape};
+use super::object::{self, Place};
+use super::{compiled, harmless, names, shape, values};
+use regex::Regex;
 use serde_json::Value;
+use std::sync::LazyLock;
 
-/// The secrets, candidate secrets and names found in a set of objects.
+/// Settings that name a server, a port or something in a store. Findings are about these things, and must be able to
+/// name them.
+static NAMES_A_THING: LazyLock<Regex> = LazyLock::new(|| {
+    compiled(concat!(
+        r"(?i)(?:(?:^|[_.-])(?:db|port|stream)|(?-i:Port)",
+        r"|host|hostname|addr|address|endpoint|database|db_?name|bucket|queue|topic|user|username)$"
+    ))
+});
+
+/// Annotations whose values Kubernetes, Helm and the like define, and which findings quote.
+static WELL_KNOWN: LazyLock<Regex> =
+    LazyLock::new(|| compiled(r"(?:^|\.)(?:kubernetes\.io|k8s\.io|helm\.sh|argoproj\.io|prometheus\.io)/|^gauntlet"));
+
+/// The secrets, settings and names found in a set of objects.
 #[derive(Debug, Default)]
 pub struct Learned {
     pub secrets: Vec<Entry>,
-    pub candidates: Vec<Candidate>,
+    /// Secrets outside of Secrets, such as the value of a variable named `DB_PASSWORD`.
+    pub candidates: Vec<String>,
+    /// The values of all settings, and the values in them.
+    pub settings: Vec<String>,
     pub names: Vec<String>,
 }
 
@@ -22,14 +39,6 @@ pub struct Entry {
     pub value: Vec<u8>,
 }
 
-/// A probable secret that was found outside of a Secret, such as the value of a variable named `DB_PASSWORD`.
-#[derive(Debug)]
-pub struct Candidate {
-    pub value: String,
-    /// Whether the value's name unambiguously denotes a secret.
-    pub is_sure: bool,
-}
-
 impl Learned {
     pub fn from_objects<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
         let mut learned = Self::default();
@@ -38,74 +47,111 @@ impl Learned {
     }
 
     fn add(&mut self, object: &Value) {
-        self.names(object);
         if let Some(last) = object::last_applied(object) {
             self.add(&last);
         }
         // Skip the Secret in which Helm stores a release. It holds the whole compressed chart, which is too large to
         // search for.
         if object::is_secret(object) && object["type"] != "helm.sh/release.v1" {
-            self.secrets.extend(entries(object));
+            self.secret(object);
         }
-        let keys = object::settings(object).into_iter().flat_map(|(name, value)| keys::found(name, &value));
-        self.candidates.extend(keys.map(|value| Candidate { value, is_sure: true }));
-        // Uses the same traversal as redaction, so that exactly the redacted values are learned.
-        object::walk(&mut object.clone(), &mut |sensitivity, text| {
-            let (values, is_sure) = match sensitivity {
-                Sensitivity::Entry => return,
-                // Kubernetes unescapes `$$` to `$`.
-                Sensitivity::Secret { is_sure } => (vec![text.clone(), text.replace("$$", "$")], is_sure),
-                Sensitivity::Connection if shape::without(text) == *text => (vec![text.clone()], true),
-                Sensitivity::Connection | Sensitivity::Text => (shape::values(text), true),
-            };
-            self.candidates.extend(values.into_iter().map(|value| Candidate { value, is_sure }));
+        let keys = ["data", "stringData"].into_iter().filter_map(|field| object[field].as_object());
+        self.names.extend(keys.flat_map(|entries| entries.keys().cloned()));
+        let has_quoted_settings = has_quoted_settings(object);
+        // Uses the same traversal as redaction, so that what is withheld there is learned.
+        object::walk(&mut object.clone(), &mut |place, name, text| match place {
+            Place::Secret => {}
+            Place::Report => self.candidates.extend(shape::values(text)),
+            Place::Field if object::is_secret_field(name, text) => self.setting(name, text),
+            Place::Field => self.name(text),
+            Place::Binary => decoded(text).iter().for_each(|text| self.setting(name, text)),
+            Place::Annotation if WELL_KNOWN.is_match(name) => self.credentials(name, text),
+            _ if has_quoted_settings => self.credentials(name, text),
+            Place::Argument if is_script(name, text) => self.script(text),
+            Place::Setting | Place::Annotation | Place::Argument => self.setting(name, text),
         });
     }
 
-    /// Collects names from anywhere in the value, so that messages about the named objects stay readable.
-    fn names(&mut self, value: &Value) {
-        match value {
-            Value::Array(list) => list.iter().for_each(|value| self.names(value)),
+    /// Adds the value of a variable, an option or another setting.
+    pub fn setting(&mut self, name: &str, text: &str) {
+        self.credentials(name, text);
+        let is_one_name = !text.contains([' ', '\n', ':', '@']);
+        if !(is_one_name && NAMES_A_THING.is_match(name)) {
+            self.settings.extend(values::of_setting(name, text));
+            // Kubernetes unescapes `$$` to `$`.
+            self.settings.extend(text.contains("$$").then(|| text.replace("$$", "$")));
+        }
+    }
+
+    /// Adds the strings of a chart's values. Its keys are names, which Helm's errors quote.
+    pub fn chart_values(&mut self, name: &str, values: &Value) {
+        match values {
+            Value::String(text) => self.setting(name, text),
+            Value::Number(number) => self.setting(name, &number.to_string()),
+            Value::Array(items) => items.iter().for_each(|item| self.chart_values(name, item)),
             Value::Object(fields) => {
-                for (field, value) in fields {
-                    match (field.as_str(), value) {
-                        (
-                            "name" | "namespace" | "secretName" | "serviceAccountName" | "claimName",
-                            Value::String(name),
-                        ) => {
-                            self.names.push(name.clone());
-                        }
-                        // Record the tag as a name too, because a commit id in a tag would otherwise look like a secret
-                        // key.
-                        ("image", Value::String(image)) => {
-                            self.names.extend(image.split([':', '@']).chain([image.as_str()]).map(str::to_owned));
-                        }
-                        ("data" | "stringData", Value::Object(entries)) => self.names.extend(entries.keys().cloned()),
-                        ("labels" | "matchLabels", Value::Object(labels)) => {
-                            self.names.extend(labels.values().filter_map(Value::as_str).map(str::to_owned));
-                        }
-                        _ => self.names(value),
-                    }
-                }
+                self.names.extend(fields.keys().cloned());
+                fields.iter().for_each(|(name, value)| self.chart_values(name, value));
             }
-            _ => {}
+            Value::Null | Value::Bool(_) => {}
+        }
+    }
+
+    fn script(&mut self, text: &str) {
+        self.credentials("", text);
+        self.settings.extend(values::of_script(text));
+    }
+
+    /// Adds what is certainly a secret. Such a value is also found inside of other words.
+    fn credentials(&mut self, name: &str, text: &str) {
+        self.candidates.extend(shape::values(text));
+        if names::is_certainly_secret(name) && !harmless::is_reference(text) {
+            self.candidates.extend([text.to_owned(), text.replace("$$", "$")]);
+        }
+    }
+
+    /// Adds a name and its parts, such as the tag of an image and the top directory of a path.
+    fn name(&mut self, text: &str) {
+        if text.contains(char::is_whitespace) || text.contains("://") {
+            return self.candidates.extend(shape::values(text));
+        }
+        self.names.push(text.to_owned());
+        self.names.extend(text.strip_prefix('/').and_then(|path| path.split('/').next()).map(|top| format!("/{top}")));
+        let repository = text.rsplit_once(':').map(|(repository, _)| repository);
+        let parts = text.split([':', '@', '/']).chain(text.split([':', '@', '/', '-', '.'])).chain(repository);
+        self.names.extend(parts.filter(|part| part.len() < text.len()).map(str::to_owned));
+    }
+
+    fn secret(&mut self, secret: &Value) {
+        let place =
+            [&secret["metadata"]["namespace"], &secret["metadata"]["name"]].map(|part| part.as_str().unwrap_or("-"));
+        for field in ["data", "stringData"] {
+            for (key, text) in secret[field].as_object().into_iter().flatten() {
+                let Some(text) = text.as_str() else { continue };
+                let value = if field == "data" { crate::bytes::decode(text).ok() } else { Some(text.into()) };
+                let Some(value) = value else { continue };
+                if let Ok(text) = std::str::from_utf8(&value)
+                    && !(NAMES_A_THING.is_match(key) && text.parse::<u16>().is_ok())
+                {
+                    self.settings.extend(values::of_secret(key, text));
+                }
+                self.secrets.push(Entry { name: format!("{key} of {}", place.join("/")), value });
+            }
         }
     }
 }
 
-fn entries(secret: &Value) -> Vec<Entry> {
-    let place =
-        [&secret["metadata"]["namespace"], &secret["metadata"]["name"]].map(|part| part.as_str().unwrap_or("-"));
-    let named = |key: &str| format!("{key} of {}", place.join("/"));
-    let texts = |field: &str| {
-        let entries = secret[field].as_object().into_iter().flatten();
-        let texts = entries.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
-        texts.collect::<Vec<(String, String)>>()
-    };
-    let encoded = texts("data")
-        .into_iter()
-        .filter_map(|(key, text)| Some(Entry { name: named(&key), value: crate::bytes::decode(&text).ok()? }));
-    let plain =
-        texts("stringData").into_iter().map(|(key, text)| Entry { name: named(&key), value: text.into_bytes() });
-    encoded.chain(plain).collect()
+/// Whether findings quote the settings of the object: the alerts and monitors of Prometheus, and Gauntlet's own pods.
+fn has_quoted_settings(object: &Value) -> bool {
+    let text = |pointer: &str| object.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
+    text("/apiVersion").starts_with("monitoring.coreos.com/") || text("/metadata/name").starts_with("gauntlet-")
+}
+
+/// Whether an argument is a script: it has several words, and follows no option or one such as `-c` or `-ec`.
+fn is_script(option: &str, argument: &str) -> bool {
+    argument.contains(char::is_whitespace) && option.chars().all(|letter| "ceuxl".contains(letter))
+}
+
+fn decoded(encoded: &str) -> Option<String> {
+    String::from_utf8(crate::bytes::decode(encoded).ok()?).ok()
 }

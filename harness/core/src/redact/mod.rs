@@ -1,26 +1,27 @@
-//! Secret redaction: removes known secret values in any encoding, and text that looks like a secret.
+//! Redaction: withholds every value of a setting that is not shown to be harmless, and removes those values, the values
+//! of Secrets and text that looks like a secret from all other text.
 //!
 //! All output of a run is redacted at its source: diagnostics files before they are written, events before they are
 //! published. Reports are built from events, so they need no further redaction.
 //!
-//! - [`object`]: secrets identified by their position in an object
-//! - [`shape`], [`patterns`], [`blocks`], [`url`], [`sentences`], [`pairs`]: secrets identified by pattern
-//! - [`names`], [`harmless`]: names that indicate a secret, and values that are exempt
-//! - [`keys`]: values of variables and ConfigMaps that look like keys
-//! - [`plain`]: high-confidence detection of plaintext secrets, for findings about manifests
-//! - [`learned`]: extracts secrets from objects, so that they are recognized elsewhere
+//! - [`object`]: the settings of an object, identified by their position; [`helm`]: those of `--set`
+//! - [`public`], [`vocabulary`]: the values that are harmless
+//! - [`learned`], [`values`]: extracts secrets and settings from objects, so that they are recognized elsewhere
 //! - [`requests`]: credentials in the requests of a contract
-//! - [`known`]: finds known values in any text
-//! - [`tokens`]: candidate secrets within a document stored in a Secret
+//! - [`known`], [`withheld`]: find the values of secrets and of settings in any text
+//! - [`shape`], [`patterns`], [`blocks`], [`url`], [`sentences`], [`pairs`]: secrets identified by pattern
+//! - [`names`], [`harmless`]: names that announce a secret in text, and words after them that are none
+//! - [`plain`]: high-confidence detection of plaintext secrets, for findings about manifests
+//! - [`tokens`]: random-looking words within a document
 //! - [`forms`], [`view`]: encodings of values, and decoded views of text
-//! - [`findings`]: the messages of findings, which repeat their values
+//! - [`findings`]: the fields of events, and the messages of findings, which repeat their values
 //! - [`spans`]: text ranges and their replacement
 
 mod blocks;
 mod findings;
 mod forms;
 mod harmless;
-mod keys;
+pub mod helm;
 mod known;
 mod learned;
 mod names;
@@ -28,13 +29,17 @@ mod object;
 mod pairs;
 mod patterns;
 pub mod plain;
+mod public;
 mod requests;
 mod sentences;
 mod shape;
 mod spans;
 mod tokens;
 mod url;
+mod values;
 mod view;
+mod vocabulary;
+mod withheld;
 
 use crate::contract::Contract;
 use crate::event::Record;
@@ -88,21 +93,42 @@ impl Redactor {
         Self { secret_objects: Arc::new(secret_objects.into_iter().collect()), ..self }
     }
 
-    /// Learns the secrets in these objects, so that they are redacted from any later text. These are the values of
-    /// Secrets, and the values in other objects that look like secrets or have a secret-like name.
+    /// Learns the values of the Secrets and settings in these objects, so that they are redacted from any later text.
+    /// Also learns the objects' names, which are harmless as values.
     pub fn learn<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) {
         self.add(Learned::from_objects(objects));
     }
 
     /// Adds the credentials that are written out in the contract's requests to the known values.
     pub fn learn_requests(&self, contract: &Contract) {
-        self.add(Learned { candidates: requests::credentials(contract), ..Learned::default() });
+        self.add(requests::credentials(contract));
     }
 
     /// Adds passwords and keys that were found in settings to the known values.
     pub fn learn_values(&self, values: impl IntoIterator<Item = String>) {
-        let candidates = values.into_iter().map(|value| learned::Candidate { value, is_sure: true });
-        self.add(Learned { candidates: candidates.collect(), ..Learned::default() });
+        self.add(Learned { candidates: values.into_iter().collect(), ..Learned::default() });
+    }
+
+    /// Learns the values of a chart, from the contents of values files and from the arguments of `--set`.
+    pub fn learn_chart<'a>(&self, files: &[Value], set: impl IntoIterator<Item = &'a String>) {
+        let mut learned = Learned::default();
+        files.iter().for_each(|values| learned.chart_values("", values));
+        for (key, value) in set.into_iter().flat_map(|argument| helm::assignments(argument)) {
+            learned.names.extend(key.split('.').map(str::to_owned));
+            helm::items(value).iter().for_each(|item| learned.setting(key, item));
+        }
+        self.add(learned);
+    }
+
+    /// The argument of a `--set` without the values that are not shown to be harmless.
+    pub fn set_argument(&self, argument: &str) -> String {
+        let known = self.current();
+        let shown = |(key, value): (&str, &str)| {
+            let is_harmless = |item: &String| known.public().is_harmless_as(key, item) && self.text(item) == *item;
+            let value = if helm::items(value).iter().all(is_harmless) { value } else { REDACTED };
+            if key.is_empty() { value.to_owned() } else { format!("{key}={value}") }
+        };
+        helm::assignments(argument).into_iter().map(shown).collect::<Vec<String>>().join(",")
     }
 
     fn add(&self, learned: Learned) {
@@ -120,30 +146,38 @@ impl Redactor {
         self.known.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Redacts known secret values in JSON Lines. Only string values are changed, never numbers or field names, so that
-    /// each line stays valid JSON. Unlike [`Self::text`], this does not redact text that merely looks like a secret.
+    /// Redacts known values in data that is read again, as JSON Lines. Each line stays valid JSON: only strings are
+    /// changed, and the values of settings only where another program is quoted. Unlike [`Self::text`], this does not
+    /// redact text that merely looks like a secret.
     pub fn lines(&self, text: &str) -> String {
         let known = self.current();
-        let without = |text: &str| known.without(text).into_owned();
         let line = |line: &str| {
             let Cow::Owned(redacted) = known.without(line) else { return line.to_owned() };
             let Ok(mut value) = serde_json::from_str::<Value>(line) else { return redacted };
-            object::each_string(&mut value, &without);
+            redact_data(&mut value, &known, false);
             value.to_string()
         };
         text.lines().map(|text| line(text) + "\n").collect()
     }
 
-    /// Redacts known values and anything that looks like a secret.
-    pub fn text(&self, text: &str) -> String {
-        let is_name = |value: &str| self.secret_objects.contains(value);
-        shape::without_but(&self.current().without(text), is_name).into_owned()
+    /// Redacts the known values of secrets and settings, and nothing else.
+    pub fn values(&self, text: &str) -> String {
+        self.current().without(text).into_owned()
     }
 
-    /// Redacts a Kubernetes object: Secret data and all strings. Removes `managedFields` and the last-applied
-    /// configuration.
+    /// Redacts known values and anything that looks like a secret.
+    pub fn text(&self, text: &str) -> String {
+        self.without_patterns(&self.current().without(text))
+    }
+
+    fn without_patterns(&self, text: &str) -> String {
+        shape::without(text, |value| self.secret_objects.contains(value)).into_owned()
+    }
+
+    /// Redacts a Kubernetes object: withholds the data of a Secret and every setting that is not shown to be harmless,
+    /// and redacts all other strings as text. Removes `managedFields` and the last-applied configuration.
     pub fn object(&self, object: Value) -> Value {
-        object::redacted(object, &|text| self.text(text))
+        object::redacted(object, self.current().public(), &|text| self.text(text))
     }
 
     /// Redacts every string in an event, except for the keywords of the event's own schema, such as the names of enum
@@ -154,17 +188,25 @@ impl Redactor {
     /// The redacted event cannot be deserialized.
     pub fn record(&self, record: &Record) -> Result<Record, serde_json::Error> {
         let original = serde_json::to_value(record)?;
+        let known = self.current();
         let is_word = |text: &str| text.bytes().all(|letter| letter.is_ascii_lowercase() || b"-_".contains(&letter));
         let changed_words = RefCell::new(BTreeSet::new());
         let redact_except = |spared: &BTreeSet<String>| {
             let mut value = original.clone();
-            findings::each_string(&mut value, &|text| self.current().without(text).into_owned(), &|text| {
-                let redacted = if spared.contains(text) { text.to_owned() } else { self.text(text) };
+            let noting = |text: &str, without_values: Cow<'_, str>| {
+                let redacted =
+                    if spared.contains(text) { text.to_owned() } else { self.without_patterns(&without_values) };
                 if redacted != text && is_word(text) {
                     changed_words.borrow_mut().insert(text.to_owned());
                 }
                 redacted
-            });
+            };
+            let redactions = findings::Redactions {
+                secrets: &|text| known.without_secrets(text).into_owned(),
+                patterns: &|text| noting(text, known.without_secrets(text)),
+                all: &|text| noting(text, known.without(text)),
+            };
+            findings::each_string(&mut value, &redactions);
             serde_json::from_value::<Record>(value)
         };
         // If the fully redacted event no longer deserializes, a schema keyword was redacted. Find the keywords by
@@ -178,6 +220,32 @@ impl Redactor {
     }
 }
 
+/// The fields of histories and of the inputs of checks that quote another program.
+const QUOTING_FIELDS: [&str; 9] =
+    ["error", "last_seen", "log", "message", "output", "problem", "summary", "text", "why"];
+
+fn redact_data(value: &mut Value, known: &Known, is_quoted: bool) {
+    match value {
+        Value::String(text) if is_quoted => *text = known.without(text).into_owned(),
+        Value::String(text) => *text = known.without_secrets(text).into_owned(),
+        Value::Array(items) => items.iter_mut().for_each(|item| redact_data(item, known, is_quoted)),
+        Value::Object(fields) => {
+            let is_finding = fields.contains_key("code") && fields.contains_key("message");
+            for (name, field) in fields {
+                let quotes = match name.as_str() {
+                    "code" | "kind" => false,
+                    // A check's subject must stay the same as in the events, or a recheck would not find its result.
+                    "subject" => is_quoted || field.is_object(),
+                    "values" => is_quoted || is_finding,
+                    name => is_quoted || QUOTING_FIELDS.contains(&name),
+                };
+                redact_data(field, known, quotes);
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
 fn compiled(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is a constant")
 }
@@ -188,6 +256,8 @@ mod known_tests;
 mod learned_tests;
 #[cfg(test)]
 mod planted_tests;
+#[cfg(test)]
+mod settings_tests;
 #[cfg(test)]
 mod shape_tests;
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Names and flags that indicate a secret value.
+//! Names and flags that indicate a secret value. They find secrets in logs, and plain-text secrets for `lint`. A
+//! setting needs no such name to be withheld: there, the name only overrules a value that looks harmless.
 
 use super::compiled;
 use regex::Regex;
@@ -62,9 +63,7 @@ pub fn is_connection(name: &str, value: &str) -> bool {
 pub struct Command {
     redis: bool,
     curl: bool,
-    mysql: bool,
     mongo: bool,
-    acl: bool,
 }
 
 impl Command {
@@ -75,9 +74,7 @@ impl Command {
         Self {
             redis: runs(&["redis-cli"]),
             curl: runs(&["curl"]),
-            mysql: runs(&["mysql", "mysqldump", "mysqladmin", "mariadb", "mariadb-dump", "mariadb-admin"]),
             mongo: runs(&["mongo", "mongosh", "mongodump", "mongorestore", "mongoexport", "mongoimport", "mongostat"]),
-            acl: line.iter().any(|word| ["setuser", "user", "--user"].contains(&word.to_lowercase().as_str())),
         }
     }
 
@@ -86,17 +83,5 @@ impl Command {
         let is_flag = FLAG.is_match(word) && !word.starts_with("--no-");
         let is_short = (self.redis && word == "-a") || (self.mongo && word == "-p");
         is_flag || is_short || (self.curl && ["-u", "--user"].contains(&word))
-    }
-
-    /// Whether the argument that follows `word` may be a secret. This applies to `mysql -p WORD`: MySQL reads `WORD` as
-    /// a database name, but users often put the password there by mistake.
-    pub fn may_announce_secret(self, word: &str) -> bool {
-        self.mysql && word == "-p"
-    }
-
-    /// Whether `word` itself contains a secret, as in `mysql -pSECRET` or in the Redis ACL rule `>SECRET`.
-    pub fn is_secret(self, word: &str) -> bool {
-        let is_longer_than = |flag: &str| word.strip_prefix(flag).is_some_and(|rest| !rest.is_empty());
-        (self.mysql && is_longer_than("-p")) || (self.curl && is_longer_than("-u")) || (self.acl && is_longer_than(">"))
     }
 }

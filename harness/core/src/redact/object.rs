@@ -1,28 +1,46 @@
-//! Secrets identified by their position in a Kubernetes object.
+//! Classifies the strings of a Kubernetes object by their position, and withholds the settings among them.
 
-use super::{REDACTED, harmless, names, sentences, shape};
-use crate::manifests::list;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use super::public::Public;
+use super::{REDACTED, compiled, harmless, names};
+use regex::Regex;
 use serde_json::{Map, Value};
+use std::sync::LazyLock;
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// The classification of a string by its position in an object.
+/// The fields of Kubernetes' own kinds below which the user may write anything.
+const FREE_FORM: [&str; 5] = ["annotations", "parameters", "volumeAttributes", "options", "mountOptions"];
+
+/// The fields of a custom resource that refer to other objects.
+const REFERENCES: [&str; 7] = ["name", "namespace", "kind", "apiVersion", "secretName", "image", "imageName"];
+
+/// What precedes the value in one argument: `--flag=`, `NAME=` or the `-p` of `-pVALUE`.
+static BEFORE_VALUE: LazyLock<Regex> =
+    LazyLock::new(|| compiled(r"^(--?[A-Za-z][0-9A-Za-z_.:-]*=|-[A-Za-z])|^([A-Z][A-Z_]+=)[^\s=]\S*$"));
+
+/// An option without a value: a long one, or a few short ones.
+static FLAG: LazyLock<Regex> = LazyLock::new(|| compiled(r"^(?:--(?:[a-z][a-z0-9.-]*)?|-[A-Za-z]?|-[ceuxl]{2,4})$"));
+
+/// What a string is, judged by its position in an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Sensitivity {
+pub enum Place {
     /// An entry of a Secret.
-    Entry,
-    /// A value under a secret-like name. `is_sure` is set if the name is unambiguous.
-    Secret {
-        is_sure: bool,
-    },
-    /// A connection string, which may contain a password.
-    Connection,
-    Text,
+    Secret,
+    /// A variable, a header, an entry of a ConfigMap, or a field of a custom resource.
+    Setting,
+    /// An entry of a ConfigMap in base64.
+    Binary,
+    Annotation,
+    /// A value on a command line. Its name is that of the option before it.
+    Argument,
+    /// A field whose meaning Kubernetes defines, such as a name, a label or an image.
+    Field,
+    /// What the cluster has written: a status or a message.
+    Report,
 }
 
-type Visit<'a> = dyn FnMut(Sensitivity, &mut String) + 'a;
+/// Takes the place of a string, its name and the string.
+type Visit<'a> = dyn FnMut(Place, &str, &mut String) + 'a;
 
 /// Whether the object is a Secret. The items of a list response from the API server have no `kind`, so such an item is
 /// recognized by its `type` and `data` fields.
@@ -35,168 +53,126 @@ pub fn last_applied(object: &Value) -> Option<Value> {
     serde_json::from_str(object["metadata"]["annotations"][LAST_APPLIED].as_str()?).ok()
 }
 
-/// The object with its secrets redacted.
-pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
-    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
-        metadata.remove("managedFields");
-        if let Some(annotations) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
-            annotations.remove(LAST_APPLIED);
-        }
-    }
-    walk(&mut object, &mut |sensitivity, string| {
-        let replacement = match sensitivity {
-            Sensitivity::Entry | Sensitivity::Secret { .. } => REDACTED.to_owned(),
-            Sensitivity::Connection if shape::without(string) == *string => REDACTED.to_owned(),
-            Sensitivity::Connection | Sensitivity::Text => text(string),
+/// The object without the settings that are not shown to be harmless. `text` redacts all that remains.
+pub fn redacted(mut object: Value, public: &Public, text: &dyn Fn(&str) -> String) -> Value {
+    walk(&mut object, &mut |place, name, string| {
+        *string = match place {
+            Place::Secret | Place::Binary => REDACTED.to_owned(),
+            Place::Setting | Place::Annotation | Place::Argument => text(&public.shown(name, string)),
+            Place::Field if is_secret_field(name, string) => REDACTED.to_owned(),
+            Place::Field | Place::Report => text(string),
         };
-        if replacement != *string {
-            *string = replacement;
-        }
     });
     object
 }
 
-/// Calls `visit` for each string in an object, with the string's [`Sensitivity`]. A reference such as `$(DB_PASSWORD)`
-/// is skipped where a secret is expected.
+/// Whether a field has a name such as `token`, and a value that is no reference.
+pub fn is_secret_field(name: &str, value: &str) -> bool {
+    names::is_secret_name(name) && !harmless::is_reference(value)
+}
+
+/// Calls `visit` for each string in an object. Removes `managedFields` and the last-applied configuration, which repeat
+/// the object.
 pub fn walk(object: &mut Value, visit: &mut Visit<'_>) {
-    let secret = is_secret(object);
-    let kind = object["kind"].clone();
-    let is_data = |field: &str| ["data", "stringData"].contains(&field);
-    let Some(fields) = object.as_object_mut() else { return within(object, visit) };
+    let is_secret = is_secret(object);
+    let is_config_map = object["kind"] == "ConfigMap" || (object["kind"].is_null() && object["revision"].is_null());
+    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map(|(group, _)| group);
+    let is_custom = group.is_some_and(|group| group.contains('.') && !group.ends_with(".k8s.io"));
+    if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+        metadata.shift_remove("managedFields");
+        if let Some(annotations) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
+            annotations.shift_remove(LAST_APPLIED);
+        }
+    }
+    let Some(fields) = object.as_object_mut() else { return within(object, Place::Field, "", visit) };
     for (field, value) in fields {
+        let place = match field.as_str() {
+            "data" | "stringData" if is_secret => Place::Secret,
+            "data" if is_config_map => Place::Setting,
+            "binaryData" => Place::Binary,
+            "status" | "message" | "note" => Place::Report,
+            "apiVersion" | "kind" | "metadata" => Place::Field,
+            field if is_custom || FREE_FORM.contains(&field) => Place::Setting,
+            _ => Place::Field,
+        };
         match value {
-            Value::Object(entries) if secret && is_data(field) => {
-                entries.values_mut().for_each(|value| {
-                    if let Value::String(text) = value {
-                        visit(Sensitivity::Entry, text)
-                    }
-                });
+            // The user chooses the keys of these entries, so that a key such as `name` means nothing.
+            Value::Object(entries)
+                if ["data", "stringData", "binaryData"].contains(&field.as_str()) && place != Place::Field =>
+            {
+                entries.iter_mut().for_each(|(name, value)| within(value, place, name, visit));
             }
-            Value::Object(entries) if field == "binaryData" => binary(entries, visit),
-            // Entries of a ConfigMap are often variables.
-            Value::Object(entries) if field == "data" && (kind.is_null() || kind == "ConfigMap") => {
-                variables(entries, visit);
-            }
-            value => within(value, visit),
+            value => within(value, place, field, visit),
         }
     }
 }
 
-fn within(value: &mut Value, visit: &mut Visit<'_>) {
+fn within(value: &mut Value, place: Place, name: &str, visit: &mut Visit<'_>) {
     match value {
-        Value::String(string) => visit(Sensitivity::Text, string),
-        Value::Array(list) => {
-            let command = names::Command::from_line(&list.iter().filter_map(Value::as_str).collect::<Vec<_>>());
-            arguments(list, command, visit);
+        // The path of a probe may have a query.
+        Value::String(string) if place == Place::Field && string.contains('?') => visit(Place::Setting, name, string),
+        Value::String(string) => visit(place, name, string),
+        Value::Number(number) if place != Place::Report => {
+            let mut digits = number.to_string();
+            visit(place, name, &mut digits);
+            if place != Place::Field && digits != number.to_string() {
+                *value = digits.into();
+            }
         }
-        Value::Object(fields) => entries(fields, visit),
+        Value::Array(list) => list.iter_mut().for_each(|item| within(item, place, name, visit)),
+        Value::Object(fields) => entries(fields, place, visit),
         Value::Null | Value::Bool(_) | Value::Number(_) => {}
     }
 }
 
-/// Visits a list as a command line, where a flag may mark the next argument as a secret.
-fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>) {
-    let mut is_announced = false;
-    let mut may_be_announced = false;
-    for value in list {
-        let announces = value.as_str().is_some_and(|word| command.announces_secret(word));
-        let may_announce = value.as_str().is_some_and(|word| command.may_announce_secret(word));
-        match value {
-            Value::String(string) if harmless::is_reference(string) => {}
-            Value::String(string)
-                if is_announced || command.is_secret(string) || (may_be_announced && sentences::is_random(string)) =>
-            {
-                visit(Sensitivity::Secret { is_sure: true }, string);
-            }
-            value => within(value, visit),
-        }
-        (is_announced, may_be_announced) = (announces, may_announce);
-    }
-}
-
-fn entries(fields: &mut Map<String, Value>, visit: &mut Visit<'_>) {
+fn entries(fields: &mut Map<String, Value>, place: Place, visit: &mut Visit<'_>) {
     let variable = fields.get("name").and_then(Value::as_str).map(str::to_owned);
     // The program is often in `command` and its arguments in `args`.
     let lists = ["command", "args"].into_iter().filter_map(|field| fields.get(field)?.as_array());
     let command = names::Command::from_line(&lists.flatten().filter_map(Value::as_str).collect::<Vec<_>>());
     for (name, value) in fields {
-        match (value, &variable) {
-            (Value::String(string), Some(variable)) if name == "value" => visit_named(variable, true, string, visit),
-            (Value::String(string), _) => visit_named(name, false, string, visit),
-            (Value::Array(list), _) if name == "args" => arguments(list, command, visit),
-            (Value::Object(annotations), _) if name == "annotations" => variables(annotations, visit),
-            (value, _) => within(value, visit),
-        }
-    }
-}
-
-/// Visits a map whose keys the user chooses, such as annotations or a ConfigMap's data. Each key is treated like the
-/// name of an environment variable.
-fn variables(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
-    for (name, value) in entries {
-        match value {
-            Value::String(string) => visit_named(name, true, string, visit),
-            value => within(value, visit),
-        }
-    }
-}
-
-fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut Visit<'_>) {
-    let is_sure = names::is_certainly_secret(name);
-    let is_secret = names::is_secret_name(name) || (is_variable && names::is_secret_variable(name));
-    if !is_secret {
-        let sensitivity = if names::is_connection(name, string) { Sensitivity::Connection } else { Sensitivity::Text };
-        visit(sensitivity, string);
-    } else if !harmless::is_reference(string) && (is_sure || !harmless::is_key_file(string)) {
-        visit(Sensitivity::Secret { is_sure }, string);
-    }
-}
-
-/// The name and value of each entry of a ConfigMap and of each variable in an `env`, at any depth.
-pub fn settings(object: &Value) -> Vec<(&str, String)> {
-    let is_map = object["kind"] == "ConfigMap" || (object["kind"].is_null() && !is_secret(object));
-    let entries = |field: &str| {
-        let entries = object[field].as_object().filter(|_| is_map).into_iter().flatten();
-        entries.filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)))
-    };
-    let decoded = |encoded: &str| String::from_utf8(crate::bytes::decode(encoded).ok()?).ok();
-    let mut found: Vec<(&str, String)> = entries("data").map(|(name, value)| (name, value.to_owned())).collect();
-    found.extend(entries("binaryData").filter_map(|(name, encoded)| Some((name, decoded(encoded)?))));
-    let mut unvisited = vec![object];
-    while let Some(value) = unvisited.pop() {
-        let variables =
-            list(value, "env").filter_map(|variable| Some((variable["name"].as_str()?, variable["value"].as_str()?)));
-        found.extend(variables.map(|(name, value)| (name, value.to_owned())));
-        unvisited
-            .extend(value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten()));
-    }
-    found
-}
-
-/// Visits a ConfigMap's `binaryData`, decoding the values that are UTF-8 text.
-fn binary(entries: &mut Map<String, Value>, visit: &mut Visit<'_>) {
-    for (name, value) in entries {
-        let Value::String(encoded) = value else { continue };
-        let text = crate::bytes::decode(encoded).ok().and_then(|bytes| String::from_utf8(bytes).ok());
-        match text {
-            Some(text) => {
-                let mut replacement = text.clone();
-                visit_named(name, true, &mut replacement, visit);
-                if replacement != text {
-                    *encoded = STANDARD.encode(replacement);
-                }
+        match (name.as_str(), value, &variable) {
+            ("value", value, Some(variable)) => within(value, Place::Setting, variable, visit),
+            ("command", Value::Array(list), _) => {
+                let is_program = list.first().and_then(Value::as_str).is_some_and(|word| !word.contains([' ', '=']));
+                let (program, rest) = list.split_at_mut(usize::from(is_program));
+                program.iter_mut().for_each(|program| within(program, Place::Field, name, visit));
+                arguments(rest, command, visit);
             }
-            None => visit_named(name, true, encoded, visit),
+            ("args", Value::Array(list), _) => arguments(list, command, visit),
+            (field, Value::Object(entries), _) if FREE_FORM.contains(&field) => {
+                let place = if field == "annotations" { Place::Annotation } else { Place::Setting };
+                entries.iter_mut().for_each(|(name, value)| within(value, place, name, visit));
+            }
+            (field, value, _) if FREE_FORM.contains(&field) => within(value, Place::Setting, name, visit),
+            (field, Value::String(string), _) if place == Place::Setting && REFERENCES.contains(&field) => {
+                visit(Place::Field, name, string);
+            }
+            (_, value, _) => within(value, place, name, visit),
         }
     }
 }
 
-/// Maps every string in a JSON value, recursively.
-pub fn each_string(value: &mut Value, text: &dyn Fn(&str) -> String) {
-    match value {
-        Value::String(string) => *string = text(string),
-        Value::Array(list) => list.iter_mut().for_each(|value| each_string(value, text)),
-        Value::Object(fields) => fields.values_mut().for_each(|value| each_string(value, text)),
-        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+/// Visits the values of a command line. The names of its options are no values.
+fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>) {
+    let mut option = String::new();
+    for item in list {
+        let Value::String(word) = item else {
+            within(item, Place::Argument, &std::mem::take(&mut option), visit);
+            continue;
+        };
+        let previous = std::mem::take(&mut option);
+        if command.announces_secret(&previous) {
+            visit(Place::Argument, "password", word);
+        } else if FLAG.is_match(word) {
+            option = word.clone();
+        } else {
+            let prefix = BEFORE_VALUE.captures(word).and_then(|found| found.get(1).or(found.get(2)));
+            let prefix = prefix.map_or("", |prefix| prefix.as_str()).to_owned();
+            let mut value = word[prefix.len()..].to_owned();
+            let name = if prefix.is_empty() { &previous } else { &prefix };
+            visit(Place::Argument, name.trim_matches(['-', '=']), &mut value);
+            *word = prefix + &value;
+        }
     }
 }

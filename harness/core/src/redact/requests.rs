@@ -1,16 +1,17 @@
 //! Finds the literal credentials in a contract: in the `basicAuth`, headers, URLs and bodies of its requests, and in
 //! the commands and variables of the user's own client containers.
 
-use super::learned::Candidate;
+use super::learned::Learned;
 use super::{names, shape};
 use crate::contract::Contract;
 use crate::contract::own_client::OwnClient;
 use crate::contract::request::{Request, placeholders};
-use crate::manifests::list;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-pub fn credentials(contract: &Contract) -> Vec<Candidate> {
-    let mut found = Credentials::default();
+pub fn credentials(contract: &Contract) -> Learned {
+    let containers: Vec<Value> =
+        contract.entries::<OwnClient>().iter().map(|client| json!({"spec": client.container})).collect();
+    let mut found = Credentials(Learned::from_objects(&containers));
     for records in &contract.records {
         records.basic_auth.iter().for_each(|basic_auth| found.basic_auth(basic_auth));
         records.headers.iter().for_each(|(name, value)| found.header(name, value));
@@ -20,29 +21,25 @@ pub fn credentials(contract: &Contract) -> Vec<Candidate> {
         found.request(&pipeline.submit.value);
         found.request(&pipeline.status.value);
     }
-    for client in contract.entries::<OwnClient>() {
-        client.command().filter_map(Value::as_str).for_each(|word| found.text(word));
-        for variable in list(&client.container, "env") {
-            found.json(variable["name"].as_str().unwrap_or_default(), &variable["value"]);
-        }
-    }
     contract.endpoints.iter().filter_map(|endpoint| endpoint.url.as_ref()).for_each(|url| found.text(&url.value));
     found.0
 }
 
-#[derive(Default)]
-struct Credentials(Vec<Candidate>);
+struct Credentials(Learned);
 
 impl Credentials {
     fn add(&mut self, value: &str, is_sure: bool) {
-        if placeholders(value).next().is_none() {
-            self.add_as_written(value, is_sure);
+        // Without a name that leaves no doubt, a word such as `title` in `key: title` is taken for what it seems.
+        let is_word =
+            value.len() < 12 && value.bytes().all(|byte| byte.is_ascii_alphabetic() || b"._-".contains(&byte));
+        if placeholders(value).next().is_none() && (is_sure || !is_word) {
+            self.add_as_written(value);
         }
     }
 
-    fn add_as_written(&mut self, value: &str, is_sure: bool) {
+    fn add_as_written(&mut self, value: &str) {
         // In a single-quoted YAML string, each `'` is written as `''`, so search for that spelling too.
-        self.0.extend([value.to_owned(), value.replace('\'', "''")].map(|value| Candidate { value, is_sure }));
+        self.0.candidates.extend([value.to_owned(), value.replace('\'', "''")]);
     }
 
     /// Adds the secret in `USER:PASSWORD`. Without a password, the user is taken to be an API key. The whole pair is
@@ -52,11 +49,14 @@ impl Credentials {
         let secret = if password.is_empty() { user } else { password };
         if placeholders(secret).next().is_none() {
             self.add(secret, true);
-            self.add_as_written(basic_auth, true);
+            self.add_as_written(basic_auth);
         }
     }
 
     fn header(&mut self, name: &str, value: &str) {
+        if placeholders(value).next().is_none() {
+            self.0.setting(name, value);
+        }
         match (name.to_lowercase().as_str(), value.split_once(' ')) {
             ("authorization" | "proxy-authorization", Some((_, token))) => {
                 self.add(token, true);

@@ -7,13 +7,8 @@ use regex::Regex;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-/// The text with everything that looks like a secret redacted.
-pub fn without(text: &str) -> Cow<'_, str> {
-    without_but(text, |_| false)
-}
-
-/// Like [`without`], but keeps the values for which `is_exempt` is true.
-pub fn without_but(text: &str, is_exempt: impl Fn(&str) -> bool) -> Cow<'_, str> {
+/// The text with everything that looks like a secret redacted, except for the values for which `is_exempt` is true.
+pub fn without(text: &str, is_exempt: impl Fn(&str) -> bool) -> Cow<'_, str> {
     spans::covered(text, found(text).into_iter().filter(|span| !is_exempt(&text[span.clone()])).collect())
 }
 

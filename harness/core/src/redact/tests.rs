@@ -167,7 +167,7 @@ fn arguments_and_headers_lose_their_secrets() {
     ]});
     let text = Redactor::default().object(json!({"kind": "Pod", "spec": spec})).to_string();
     assert!(!text.contains("x-"), "{text}");
-    for kept in ["root", "shop", "orders", "text/plain"] {
+    for kept in ["mongosh", "\"-u\"", "Authorization", "text/plain"] {
         assert!(text.contains(kept), "{kept} is not in {text}");
     }
 }
@@ -187,7 +187,7 @@ fn nothing_of_a_secret_object_is_left() {
         assert!(!text.contains("s3cret") && !text.contains("czNjcmV0"), "{text}");
         assert!(text.contains("API_KEY"), "which keys there are is no secret: {text}");
     }
-    let map = json!({"kind": "ConfigMap", "metadata": {"name": "c"}, "data": {"a": "b"}});
+    let map = json!({"kind": "ConfigMap", "metadata": {"name": "c"}, "data": {"a": "true"}});
     assert_eq!(Redactor::default().object(map.clone()), map);
 }
 

@@ -21,6 +21,21 @@ struct OffsetMapping {
 /// One decoding step: the decoded bytes and the number of input bytes consumed.
 type Step = (Vec<u8>, usize);
 
+/// The spans that `find` returns for the raw text and for its decoded views. JSON escapes are decoded twice, since JSON
+/// is often nested in JSON.
+pub fn in_every_view(text: &[u8], find: impl Fn(&[u8]) -> Vec<Span>) -> Vec<Span> {
+    let mut spans = find(text);
+    let in_text = |view: &View| find(&view.bytes).iter().map(|part| view.in_text(part)).collect::<Vec<Span>>();
+    let views = [percent_decoded(text), without_entities(text), without_colours(text)];
+    spans.extend(views.iter().flatten().flat_map(in_text));
+    if let Some(once) = unescaped(text) {
+        spans.extend(in_text(&once));
+        let twice = unescaped(&once.bytes);
+        spans.extend(twice.iter().flat_map(in_text).map(|part| once.in_text(&part)));
+    }
+    spans
+}
+
 impl View {
     /// Decodes the text with `step`. Returns `None` if there is nothing to decode. Every encoded sequence contains one
     /// of the bytes in `marks`, so a text without these bytes is skipped quickly.

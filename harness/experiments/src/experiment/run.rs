@@ -17,6 +17,7 @@ use gauntlet_core::built_in_check::{ROLLS_BACK, UPGRADES};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
+use gauntlet_core::redact::REDACTED;
 use gauntlet_core::yaml::Located;
 use gauntlet_core::{Check, Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
@@ -253,6 +254,12 @@ fn drained_node(step: &Step) -> Option<String> {
 /// The file cannot be written.
 pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
     let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug()));
-    std::fs::write(&path, schedule::print(replay, &ctx.redactor))
-        .with_context(|| format!("cannot write {}", path.display()))
+    let mut text = ctx.redactor.values(&schedule::print(replay, &ctx.redactor));
+    if text.contains(REDACTED) {
+        text.insert_str(
+            0,
+            &format!("# Before a replay, replace each {REDACTED} with its value in the original test.\n"),
+        );
+    }
+    std::fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
 }

@@ -24,9 +24,9 @@ const PLANTED: [&str; 10] = [
 
 /// Markers that each file must contain, to prove that its content was collected.
 const MARKERS: [(&str, &str); 12] = [
-    ("objects/planted.configmaps.json", "marker-annotation"),
-    ("objects/planted.configmaps.json", "marker-config"),
-    ("objects/planted.pods.json", "marker-environment"),
+    ("objects/planted.configmaps.json", "example.com/marker"),
+    ("objects/planted.configmaps.json", "app.conf"),
+    ("objects/planted.pods.json", "MARKER"),
     ("objects/planted.pods.json", "--requirepass"),
     ("logs/planted.talker-", "marker-log REDACTED"),
     ("logs/planted.talker-", "marker-bare REDACTED"),
@@ -34,7 +34,7 @@ const MARKERS: [(&str, &str); 12] = [
     ("logs/planted.talker-", "twice REDACTED"),
     ("missing.txt", "SHORT of planted/planted-secret"),
     ("stores/planted.cache-", "redis_version"),
-    ("stores/planted.bus-", "\"server_name\": \"marker-bus\""),
+    ("stores/planted.bus-", "\"server_name\": \"REDACTED\""),
     ("network/planted.talker-", "cache.planted.svc: "),
 ];
 

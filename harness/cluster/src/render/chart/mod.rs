@@ -268,17 +268,26 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
         api_versions: settings.api_versions.clone(),
         ..Package::default()
     };
-    let mut documents = documents(&shown, &package.template(settings).await.map_err(failed)?)?;
+    let refused = |error: Error| failed(without_values(error, &package.values, settings));
+    let mut documents = documents(&shown, &package.template(settings).await.map_err(refused)?)?;
     let crd_apis = defined_apis(&documents);
     if !crd_apis.is_empty() {
         // Helm installs `crds/` before it renders the templates, which then see those kinds.
         let settings = Settings { api_versions: [&settings.api_versions[..], &crd_apis].concat(), ..settings.clone() };
-        documents = self::documents(&shown, &package.template(&settings).await.map_err(failed)?)?;
+        documents = self::documents(&shown, &package.template(&settings).await.map_err(refused)?)?;
     }
     let mut documents = post_renderers::changed_documents(documents, &package.post_renderers).await?;
     package.sort(&mut documents);
     let package = Arc::new(package);
     Ok(Chart { by: Renderer::Helm { version, chart: package.clone() }, package, documents })
+}
+
+/// Helm's error without the values that it quotes, as it does for a value that the chart's schema refuses.
+fn without_values(error: Error, files: &[String], settings: &Settings) -> Error {
+    let files: Vec<Value> = files.iter().filter_map(|text| yaml::parse("values", text).ok()).collect();
+    let redactor = gauntlet_core::Redactor::default();
+    redactor.learn_chart(&files, settings.set.iter().chain(&settings.set_string));
+    Error { message: redactor.values(&error.message), ..error }
 }
 
 /// The kinds that the definitions in `crds/` serve, each as `GROUP/VERSION/KIND`.

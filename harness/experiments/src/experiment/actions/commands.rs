@@ -217,7 +217,7 @@ async fn log(experiment: &RunningExperiment<'_>, command: &[String], output: &Ou
     }
     let text = format!("$ {}\n{}{}(exit code {})\n", command.join(" "), output.stdout, output.stderr, output.code);
     let file = std::fs::File::options().create(true).append(true).open(ctx.directory.join(LOG));
-    let written = file.and_then(|mut file| file.write_all(ctx.redactor.lines(&text).as_bytes()));
+    let written = file.and_then(|mut file| file.write_all(ctx.redactor.values(&text).as_bytes()));
     written.with_context(|| format!("cannot write {LOG}"))
 }
 
