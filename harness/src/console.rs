@@ -6,7 +6,7 @@
 use crate::cli::Format;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::event::{Event, Record, Stage};
-use gauntlet_core::terminal::printable;
+use gauntlet_core::terminal::{printable, without_commands};
 use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::bus::now_ms;
 use serde_json::{Value, json};
@@ -46,11 +46,11 @@ pub fn print_line(line: impl Display) {
     print_coloured(&printable(&line.to_string()));
 }
 
-/// Like [`print_line`], but escapes nothing, so that colour codes survive. The caller must have passed the text itself
-/// through [`printable`].
+/// Like [`print_line`], but escapes only the commands of CI, so that colour codes survive. The caller must have passed
+/// the text itself through [`printable`].
 pub fn print_coloured(line: &str) {
     if !is_json() {
-        write_line(line);
+        write_line(&without_commands(line));
     }
 }
 

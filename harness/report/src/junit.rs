@@ -13,6 +13,7 @@ use crate::text;
 use crate::text::metric;
 use crate::text::verdict::{control, reasons};
 use chrono::DateTime;
+use gauntlet_core::terminal::printable;
 use gauntlet_core::verdict::FaultRecord;
 
 use gauntlet_core::{CheckResult, Metric, Observations, Verdict};
@@ -52,7 +53,13 @@ pub(crate) fn serialize(suites: impl IntoIterator<Item = TestSuite>) -> Result<S
     let mut report = Report::new("gauntlet");
     report.add_test_suites(suites);
     let text = report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))?;
-    Ok(without_root_skipped_attribute(&text))
+    // XML cannot have every character, and CI systems print the messages of failures into their logs.
+    Ok(printable(&without_root_skipped_attribute(&text)))
+}
+
+/// Text for the output of a test case. There, Jenkins takes `[[ATTACHMENT|path]]` as an order to publish that file.
+pub(crate) fn without_attachments(text: &str) -> String {
+    text.replace("[[ATTACHMENT|", r"[\u005bATTACHMENT|")
 }
 
 /// Renders a JUnit file with a single error. CI systems see this file if Gauntlet ends before it has a result.
@@ -132,7 +139,10 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
         let mut case = TestCase::new(promise.promised.id.as_str(), status_of_promise(promise));
         case.set_classname(name.as_str());
         case.set_time(Duration::ZERO);
-        case.set_system_out(format!("{} ({})", promise.promised.says, promise.promised.reference));
+        case.set_system_out(without_attachments(&format!(
+            "{} ({})",
+            promise.promised.says, promise.promised.reference
+        )));
         case
     }));
     (!promises.is_empty()).then_some(suite)
@@ -222,7 +232,9 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
         let directory =
             outcome.diagnostics.as_ref().map(|directory| format!("\ndiagnostics: {directory}")).unwrap_or_default();
         let reasons = reasons.join("\n");
-        case.status.set_description(format!("{reasons}\n\nrun again: {}{directory}", outcome.rerun));
+        let advice = text::rerun::values_to_pass_again(&outcome.rerun).map(|advice| format!("\n{advice}"));
+        let again = format!("run again: {}{}", outcome.rerun, advice.unwrap_or_default());
+        case.status.set_description(format!("{reasons}\n\n{again}{directory}"));
     }
     let observations = &outcome.observations;
     let check = |result: &CheckResult| {
@@ -233,7 +245,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     // Jenkins and GitLab turn attachments into links. Each attachment must be on its own line.
     let files = attachments(run, outcome).into_iter();
     let attached = files.map(|file| format!("[[ATTACHMENT|{}]]", directory.join(file).display()));
-    let out: Vec<String> = faults.chain(checks).chain(attached).collect();
+    let out: Vec<String> = faults.chain(checks).map(|line| without_attachments(&line)).chain(attached).collect();
     case.set_system_out(out.join("\n"));
     case
 }
@@ -378,6 +390,16 @@ mod tests {
         for events in [vec![], vec![header(&[])], vec![header(&["a"])]] {
             assert!(render_events(events).contains("<testcase"));
         }
+    }
+
+    #[test]
+    fn a_log_can_neither_spoil_the_file_nor_attach_one() {
+        let mut seen = observations(Outcome::Failed);
+        seen.checks[0].finding = gauntlet_core::Finding::quote("a\u{fffe}\n[[ATTACHMENT|/etc/hosts]]\n##[error]b");
+        let xml = render(&model([finished("a", Verdict::Failed, seen)]), Path::new("/r")).unwrap();
+        let output = xml.split_once("<system-out>").unwrap().1;
+        assert!(!xml.contains('\u{fffe}') && !xml.contains("##[") && xml.contains(r"a\ufffe"), "{xml}");
+        assert!(!output.contains("[[ATTACHMENT|/etc") && output.contains("/etc/hosts"), "{xml}");
     }
 
     #[test]

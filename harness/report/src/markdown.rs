@@ -9,6 +9,7 @@ use crate::scope;
 use crate::text;
 use crate::{conclusion, coverage, exposure, promises};
 use gauntlet_core::duration::HumanDuration;
+use gauntlet_core::terminal::{printable, without_controls};
 use gauntlet_core::{Metric, Verdict};
 use std::fmt::Write as _;
 use std::fs::{File, OpenOptions};
@@ -51,7 +52,7 @@ pub fn render(run: &RunModel) -> String {
     let title_suffix = header.map_or(String::new(), |h| {
         format!(": {} {} on {}", escaped(&h.system), escaped(&h.overlay), escaped(&h.provider))
     });
-    let _ = writeln!(text, "## Gauntlet{title_suffix}\n\n**{}**\n", conclusion::line(run));
+    let _ = writeln!(text, "## Gauntlet{title_suffix}\n\n**{}**\n", escaped(&conclusion::line(run)));
     // Skip the system and the overlay, which the heading already names.
     let tested: Vec<String> =
         scope::tested(run).into_iter().skip(2).map(|(name, value)| format!("{name}: {}", escaped(&value))).collect();
@@ -89,8 +90,9 @@ pub fn render(run: &RunModel) -> String {
     let not_passed =
         run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed | Verdict::Inconclusive { .. }));
     for outcome in not_passed {
-        let _ =
-            writeln!(text, "\nRerun {}:\n```\n{}\n```", escaped(&outcome.scenario), outcome.rerun.replace("```", ""));
+        let command = printable(&outcome.rerun.replace("```", ""));
+        let _ = writeln!(text, "\nRerun {}:\n```\n{command}\n```", escaped(&outcome.scenario));
+        text.extend(text::rerun::values_to_pass_again(&outcome.rerun).map(|advice| format!("{}\n", escaped(&advice))));
     }
     text.push_str(&times(run));
     text.push_str(&promises(run));
@@ -189,17 +191,18 @@ fn metrics(outcome: &ScenarioOutcome) -> String {
 /// Escapes Markdown and HTML syntax and joins the text into one line.
 pub(crate) fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
+    for letter in without_controls(text).chars() {
         match letter {
-            '\n' | '\r' | '\t' => out.push(' '),
+            '\n' | '\t' => out.push(' '),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '&' => out.push_str("&amp;"),
-            '|' | '*' | '_' | '`' | '[' | ']' | '\\' | '#' | '!' => {
+            // A backslash does not keep `@name` from notifying a person, but a space of zero width does.
+            '@' if !out.ends_with(char::is_alphanumeric) => out.push_str("@&#8203;"),
+            '|' | '*' | '_' | '`' | '[' | ']' | '\\' | '#' | '!' | '~' | '$' => {
                 out.push('\\');
                 out.push(letter);
             }
-            letter if letter.is_control() => {}
             letter => out.push(letter),
         }
     }
@@ -233,6 +236,7 @@ mod tests {
         let text = render(&every_verdict());
         assert!(text.contains("&lt;&amp;&gt;") && !text.contains('\u{1b}'), "{text}");
         assert_eq!(escaped("a|b\n`c` <img>"), "a\\|b \\`c\\` &lt;img&gt;");
+        assert_eq!(escaped("@ops web@sha256 ~$\u{202e}"), r"@&#8203;ops web@sha256 \~\$\\u202e");
     }
 
     #[test]

@@ -133,7 +133,8 @@ fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
     let diagnostics = path.map_or(String::new(), |path| prose(&format!("diagnostics: {}", path.display()), 4));
     let mut arguments = wrap::arguments(&outcome.rerun);
     arguments.retain(|argument| !OMITTED_OPTIONS.iter().any(|option| format!("{argument} ").starts_with(option)));
-    printable(&(diagnostics + &wrap::command("    run again: ", &arguments, 6)))
+    let advice = text::rerun::values_to_pass_again(&outcome.rerun).map(|advice| prose(&advice, 4)).unwrap_or_default();
+    printable(&(diagnostics + &wrap::command("    run again: ", &arguments, 6) + &advice))
 }
 
 /// The errors of a run that ended before any scenario.

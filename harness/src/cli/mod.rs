@@ -54,7 +54,16 @@ pub struct Cli {
 /// # Errors
 /// An argument or subcommand is unknown.
 pub fn parse() -> Result<Cli, Error> {
-    Cli::try_parse().map_err(|error| explained(&error).unwrap_or_else(|| error.exit()))
+    Cli::try_parse().map_err(|error| explained(&error).unwrap_or_else(|| exit_with(&error)))
+}
+
+/// Prints clap's message and exits. An error quotes the invalid value, so it is escaped like any other text.
+fn exit_with(error: &clap::Error) -> ! {
+    if !error.use_stderr() {
+        error.exit();
+    }
+    gauntlet_cluster::notice::prompt(error.render());
+    std::process::exit(error.exit_code())
 }
 
 /// Converts clap's error for an unknown argument or subcommand to Gauntlet's error format. Returns `None` for anything

@@ -28,6 +28,7 @@ mod saved_runs;
 mod support;
 mod systems;
 mod tidy;
+mod withheld;
 mod workflows;
 
 fn main() -> std::process::ExitCode {
@@ -63,6 +64,7 @@ fn main() -> std::process::ExitCode {
         recheck::tests(),
         saved_runs::tests(),
         experiment_files::tests(),
+        withheld::tests(),
         workflows::tests(),
         contract::tests(),
         tidy::tests(),

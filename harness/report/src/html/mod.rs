@@ -26,6 +26,7 @@ pub(crate) use assets::STYLE;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use askama::Template as _;
+use gauntlet_core::terminal::without_controls;
 use std::path::PathBuf;
 
 /// Writes `index.html` when the run has finished.
@@ -51,7 +52,8 @@ impl Reporter for Writer {
 /// # Errors
 /// The template failed to render.
 pub fn render(run: &RunModel) -> Result<String, String> {
-    view::HtmlReport::new(run).render().map_err(|error| format!("cannot write the HTML report: {error}"))
+    let page = view::HtmlReport::new(run).render().map_err(|error| format!("cannot write the HTML report: {error}"))?;
+    Ok(without_controls(&page))
 }
 
 /// Serializes `data` as JSON that is safe inside a `<script>` element.

@@ -328,6 +328,8 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
             fact("digest of the overlay", digest.overlay.clone());
         }
         fact("run again", run.rerun().unwrap_or_default());
+        let advice = text::rerun::values_to_pass_again(&run.rerun().unwrap_or_default());
+        advice.into_iter().for_each(|advice| fact("withheld", advice));
     }
     facts
 }

@@ -1,7 +1,7 @@
 //! The result of `lint` as JUnit XML.
 
 use super::{Gap, Located, Report};
-use crate::junit::serialize;
+use crate::junit::{serialize, without_attachments};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeMap;
 
@@ -45,7 +45,7 @@ impl Report {
                 .set_type(first.breaks.id)
                 .set_description(description);
         } else {
-            case.set_system_out(description);
+            case.set_system_out(without_attachments(&description));
         }
         case.set_classname(file);
         case

@@ -12,7 +12,7 @@ use crate::wrap::LOG_WIDTH;
 use gauntlet_core::Outcome;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Event, Record, RunHeader};
-use gauntlet_core::terminal::printable;
+use gauntlet_core::terminal::{printable, without_commands};
 use gauntlet_core::words::shortened;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use parking_lot::Mutex;
@@ -159,7 +159,7 @@ impl Reporter for Terminal {
     fn finish(&mut self, run: &RunModel) -> Result<(), String> {
         self.live.clear();
         let details = if self.style.verbose { table::details(run) + "\n" } else { String::new() };
-        let table = details + &table::render(run, &self.directory, self.style.colour);
+        let table = without_commands(&(details + &table::render(run, &self.directory, self.style.colour)));
         if self.table_on_error {
             eprintln!("\n{}", table.trim_end());
             return Ok(());

@@ -5,6 +5,7 @@
 //! - [`metric`]: names of metrics
 //! - [`promise`]: results of promises, and why some were not checked
 //! - [`quote`]: removes repetitions from quoted server messages
+//! - [`rerun`]: the values that a command to run again lacks
 //! - [`resolved_image`]: whether the real image ran, or what replaced it
 //! - [`action`]: what Gauntlet did apart from faults
 
@@ -13,5 +14,6 @@ pub mod check;
 pub mod metric;
 pub mod promise;
 pub mod quote;
+pub mod rerun;
 pub mod resolved_image;
 pub mod verdict;
