@@ -102,6 +102,10 @@ fn scenarios(run: &RunModel, directory: &Path, colour: bool) -> String {
         text.push_str(&next_steps(outcome, directory));
     }
     text.push_str(&skipped_scenarios(run, &skipped));
+    let unsupported = Vec::from_iter(crate::scope::unsupported(run)).join(",");
+    if !unsupported.is_empty() {
+        text.push_str(&note(&format!("to leave out what this cluster cannot run: --skip {unsupported}"), 2));
+    }
     text.extend(
         run.unjudged().iter().map(|name| prose(&format!("{name:name_width$}  inconclusive: the run ended early"), 2)),
     );

@@ -70,6 +70,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let plan = timeout.limit(Box::pin(RunPlan::new(&arguments, search, provider.pulls_images()))).await?;
     plan.check_host_commands(&arguments)?;
+    let programs_of_tests = plan.programs_of_tests();
     let RunPlan { mut system, scenarios: planned, of_all_shards, tests } = plan;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
     let expected_failures = deployment::expected_failures(&system.contract, &arguments.expect_failure)?;
@@ -79,6 +80,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         // The error of an unreachable cluster is delayed until here, so that invalid input is reported first.
         running_version?;
         provider.prepare(prepared).await?;
+        gauntlet_cluster::host::ensure_for_tests(&programs_of_tests, arguments.no_install).await?;
         versions(&system, provider.as_ref()).await
     };
     let versions = tokio::select! {
