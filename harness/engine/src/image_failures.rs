@@ -9,7 +9,8 @@ use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, replacement};
 use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::startup::{StartupCause, exit_reason};
+use gauntlet_core::startup::StartupCause;
+use gauntlet_core::startup::symptoms::{Symptom, Symptoms, exit_reason};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -29,8 +30,9 @@ const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no
 const COMMAND_ABSENT: [&str; 3] = ["not found", "env: ", "exec"];
 
 /// Fragments of log lines, in lower case, for errors that the deployment causes with any version of the program.
-const VERSION_INDEPENDENT_ERRORS: [&str; 12] = [
+const VERSION_INDEPENDENT_ERRORS: [&str; 13] = [
     "address already in use",
+    "authentication failed",
     "connection refused",
     "could not create any tcp/ip sockets",
     "failed listening on port",
@@ -43,6 +45,12 @@ const VERSION_INDEPENDENT_ERRORS: [&str; 12] = [
     "permission denied",
     "read-only file system",
 ];
+
+/// Parts of commands that download a program's code or its dependencies.
+const INSTALLS: [&str; 5] = [" install", "apk add", "git clone", "npm ci", "uv sync"];
+
+/// How errors name the pod's own address.
+const LOOPBACK: [&str; 3] = ["127.0.0.1", "localhost", "[::1]"];
 
 /// The packaged shell. It only runs the deployment's own scripts, so its version is not blamed when a script fails.
 const SHELL: &str = "busybox";
@@ -103,6 +111,9 @@ pub(crate) struct Failing<'a> {
     pub resolved: &'a ResolvedImage,
     /// The container's last log lines, and the kubelet's message.
     pub lines: &'a [String],
+    /// Those lines that may bear on the failure.
+    pub relevant: &'a [String],
+    pub symptoms: &'a Symptoms,
     /// The external host names that the pod has tried to resolve.
     pub missed_hosts: &'a [String],
     /// Whether the program keeps exiting by itself, rather than being killed by a signal.
@@ -144,7 +155,10 @@ impl Failing<'_> {
     /// would.
     fn fails_in_any_version(&self, program: &str, image: &str) -> bool {
         let is_version_independent = |line: &String| has_any(line, &VERSION_INDEPENDENT_ERRORS);
+        // The catalogs of PostgreSQL differ between its versions.
+        let is_of_own_tables = self.symptoms.symptom == Symptom::Schema && !self.symptoms.mentions("pg_");
         program.starts_with(SHELL)
+            || is_of_own_tables
             || is_same_release(program, image)
             || exit_reason(self.lines).iter().any(is_version_independent)
     }
@@ -160,13 +174,34 @@ impl Failing<'_> {
             .missed_hosts
             .iter()
             .filter(is_outside)
+            .filter(|host| self.may_have_needed(host, &is_service))
             .max_by_key(|host| self.lines.iter().any(|line| line.contains(*host)));
         named.cloned().or_else(|| self.unreachable_address().map(|address| address.to_string()))
     }
 
+    /// Whether the container may have failed for lack of a host that its pod has looked for. Programs also look for
+    /// hosts that they can do without, for example to report their use.
+    fn may_have_needed(&self, host: &str, is_service: &dyn Fn(&str) -> bool) -> bool {
+        let is_named = self.relevant.iter().any(|line| line.contains(host)) || self.symptoms.mentions(host);
+        let command = ["command", "args"].map(|field| self.container[field].to_string()).concat();
+        match self.symptoms.symptom {
+            Symptom::OutOfMemory | Symptom::Forbidden => false,
+            Symptom::Silent => self.symptoms.defect().is_none(),
+            Symptom::Waiting | Symptom::Rejected => true,
+            Symptom::Unreachable => {
+                let last = self.relevant.last().map(String::as_str).unwrap_or_default();
+                let names_service = words(last).any(|word| is_service(word.split('.').next().unwrap_or(word)));
+                last.contains(host) || !(names_service || has_any(last, &LOOPBACK))
+            }
+            Symptom::Broken => is_named || has_any(&command, &INSTALLS),
+            Symptom::Schema => is_named,
+            Symptom::Other => is_named || command.contains(host) || has_any(&command, &INSTALLS),
+        }
+    }
+
     /// An external IP address that the container failed to reach. A literal address leaves no DNS lookup as evidence.
     fn unreachable_address(&self) -> Option<Ipv4Addr> {
-        let line = self.lines.iter().find(|line| line.to_lowercase().contains("network is unreachable"))?;
+        let line = self.relevant.iter().find(|line| line.to_lowercase().contains("network is unreachable"))?;
         let settings = ["env", "command", "args"].map(|field| self.container[field].to_string()).concat();
         let words =
             [line, &settings].into_iter().flat_map(|text| text.split(|c: char| !c.is_ascii_digit() && c != '.'));
@@ -192,7 +227,7 @@ impl Failing<'_> {
             }
             !paths.iter().any(|path| self.is_on_volume(path))
         };
-        self.lines.iter().filter(|line| reports_absence(line)).any(lacks_image_file)
+        self.relevant.iter().filter(|line| reports_absence(line)).any(lacks_image_file)
     }
 
     fn is_on_volume(&self, path: &str) -> bool {
@@ -253,7 +288,46 @@ fn reports_absence(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_core::startup::symptoms::End;
     use serde_json::json;
+
+    /// The message that excuses a container which has ended with this log.
+    fn excuse(
+        container: &Value,
+        resolved: &ResolvedImage,
+        log: &str,
+        host: Option<&str>,
+        exits: bool,
+    ) -> Option<String> {
+        let lines = &Vec::from_iter(log.lines().map(str::to_owned));
+        let symptoms = &Symptoms::new(lines, End::Exited(None));
+        let relevant = symptoms.relevant_lines();
+        let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
+        let failing = Failing { container, resolved, lines, relevant, symptoms, missed_hosts, exits };
+        let objects = [json!({"kind": "Service", "metadata": {"name": "db"}})];
+        failing.why_inconclusive(&objects).map(|error| error.message)
+    }
+
+    #[test]
+    fn a_host_outside_explains_only_a_failure_that_may_come_from_missing_it() {
+        let real = ResolvedImage::Real { digest: String::new(), source: String::new() };
+        let missed = "error: lookup stats.example: no such host";
+        for (script, log, is_excused) in [
+            ("", String::new(), true),
+            ("", missed.to_owned(), true),
+            ("", "getaddrinfo: Name or service not known".to_owned(), true),
+            ("", format!("{missed}\nfatal: the archive is empty"), true),
+            ("", "fatal: the price list is empty".to_owned(), false),
+            ("", format!("{missed}\nImportError: no name cart"), false),
+            ("pip install cart; serve", format!("{missed}\nImportError: no name cart"), true),
+            ("", format!("{missed}\nERROR: relation \"carts\" does not exist"), false),
+            ("", format!("{missed}\nfatal: dial tcp 127.0.0.1:5433: connection refused"), false),
+            ("", format!("{missed}\nfatal: dial tcp db:5433: connection refused"), false),
+        ] {
+            let container = json!({"args": [script]});
+            assert_eq!(excuse(&container, &real, &log, Some("stats.example"), true).is_some(), is_excused, "{log}");
+        }
+    }
 
     #[test]
     fn a_failure_is_inconclusive_for_a_host_outside_or_for_what_a_packaged_program_lacks() {
@@ -262,7 +336,6 @@ mod tests {
             |because: Option<&str>| ResolvedImage::Packaged { version: None, because: because.map(str::to_owned) };
         let container =
             json!({"image": "redis:7", "args": ["192.0.2.7"], "volumeMounts": [{"mountPath": "/settings"}]});
-        let objects = [json!({"kind": "Service", "metadata": {"name": "db"}})];
         for (resolved, line, host, expected) in [
             (&real, "sh: gosu: not found", None, None),
             (&real, "cannot log in", Some("login.example"), Some("looked for login.example")),
@@ -275,11 +348,7 @@ mod tests {
             (&packaged(Some("offline")), "status 404: not found", None, None),
             (&packaged(None), "sh: gosu: not found", Some("login.example"), None),
         ] {
-            let lines = &[line.to_owned()];
-            let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
-            let found = Failing { container: &container, resolved, lines, missed_hosts, exits: false }
-                .why_inconclusive(&objects)
-                .map(|excuse| excuse.message);
+            let found = excuse(&container, resolved, line, host, false);
             assert_eq!(
                 found.as_ref().map(|message| expected.is_some_and(|words| message.contains(words))),
                 expected.map(|_| true),
@@ -301,13 +370,13 @@ mod tests {
             ("/", "", "open server.conf: no such file or directory", true),
             ("/data", "", "cat: /database/a: No such file or directory", true),
             ("/data", "", "/data/run.sh: line 3: gosu: not found", true),
+            ("/", "", "sh: tput: not found\nERROR: relation \"carts\" does not exist", false),
+            ("/", "", "warning: /etc/zone: No such file or directory\nfatal: the price list is empty", false),
             ("/data", "", "env: can't execute 'bash': No such file or directory", true),
         ] {
             let container = &json!({"workingDir": directory, "command": ["sh", "-c", script],
                 "volumeMounts": [{"mountPath": "/data/"}]});
-            let lines = &Vec::from_iter(log.lines().map(str::to_owned));
-            let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: false };
-            assert_eq!(failing.lacks_file(), lacks_image_file, "{log}");
+            assert_eq!(excuse(container, resolved, log, None, false).is_some(), lacks_image_file, "{log}");
         }
     }
 
@@ -323,6 +392,7 @@ mod tests {
             redis("Server initialized\nCan't open the append-only file: Permission denied\n ", false),
             redis("Warning: bind: Address already in use\nFailed listening on port 6379 (TCP), aborting.", false),
             redis("", true),
+            postgres("ERROR:  relation \"carts\" does not exist", false),
             postgres("chmod: Operation not permitted\nFATAL: unrecognized configuration parameter", true),
             postgres("FATAL: could not open file: Permission denied\nLOG: database system is shut down", false),
             ("redis-server 7.0.15", "redis:8.4", "Bad directive or wrong number of arguments", true),
@@ -336,11 +406,9 @@ mod tests {
             let resolved =
                 &ResolvedImage::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
             let container = &json!({"image": image});
-            let lines = &Vec::from_iter(log.lines().map(str::to_owned));
-            let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: true };
-            let names_both = |error: Error| error.message.contains(program) && error.message.contains(image);
+            let names_both = |message: String| message.contains(program) && message.contains(image);
             assert_eq!(
-                failing.why_inconclusive(&[]).map(names_both),
+                excuse(container, resolved, log, None, true).map(names_both),
                 is_inconclusive.then_some(true),
                 "{program} for {image}: {log}"
             );

@@ -1,10 +1,14 @@
 //! Explains why a container was killed: which probe failed, or which memory limit was exceeded.
 
 use gauntlet_cluster::{Access, ready};
+use gauntlet_core::startup::symptoms::Answer;
 use gauntlet_core::{CheckResult, Finding, findings};
 use k8s_openapi::api::core::v1::{Container, Event, Pod, Probe};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
+use serde::Deserialize;
 use serde_json::json;
 
 findings! {
@@ -12,9 +16,10 @@ findings! {
         Some(limit) => format!("the container {container} was OOMKilled; its memory limit is {limit}"),
         None => format!("the container {container} was OOMKilled; it has no memory limit, so its pod or node ran out"),
     };
-    KilledByProbe {
+    #[derive(Deserialize)]
+    pub(crate) KilledByProbe {
         container: String,
-        probe: &'static str,
+        probe: String,
         settings: String,
         answer: Option<String>,
     } = "killed-by-probe" => {
@@ -25,11 +30,30 @@ findings! {
 
 /// Why the named container, or else any container of the pod, was last killed. `None` if it exited by itself.
 pub(crate) async fn why(access: &Access, pod: &Pod, container: Option<&str>) -> Option<Finding> {
-    let api: Api<Event> = Api::namespaced(access.client.clone(), &pod.namespace()?);
+    cause(pod, container, &events(access, pod).await)
+}
+
+/// The Events of a pod. Without them, a failure is still reported, but does not name the probe.
+pub(crate) async fn events(access: &Access, pod: &Pod) -> Vec<Event> {
+    let api: Api<Event> = Api::namespaced(access.client.clone(), &pod.namespace().unwrap_or_default());
     let listed = api.list(&ListParams::default().fields(&format!("involvedObject.name={}", pod.name_any()))).await;
-    // Without Events, the failure is still reported, but does not name the probe.
     let listed = listed.inspect_err(|error| tracing::warn!(%error, "cannot list the events of {}", pod.name_any()));
-    cause(pod, container, &listed.map(|list| list.items).unwrap_or_default())
+    let mut events = listed.map(|list| list.items).unwrap_or_default();
+    // The pod of a StatefulSet has the name of the pod that it replaces.
+    events.retain(|event| event.involved_object.uid.is_none() || event.involved_object.uid == pod.metadata.uid);
+    events
+}
+
+/// The kubelet's message about the last failure of any probe of the container.
+pub(crate) fn last_answer(container: &str, events: &[Event]) -> Option<String> {
+    let failures = events.iter().filter(|event| event.reason.as_deref() == Some("Unhealthy"));
+    let failures = failures.filter(|event| may_be_about(event, container));
+    failures.max_by_key(|event| event.last_timestamp.clone())?.message.clone()
+}
+
+/// Whether an Event of a pod is about this container, or does not say. Its path is as in `spec.containers{web}`.
+fn may_be_about(event: &Event, container: &str) -> bool {
+    event.involved_object.field_path.as_ref().is_none_or(|path| path.ends_with(&format!("{{{container}}}")))
 }
 
 /// Like [`why`], given the pod's Events. Without Events, only an OOM kill can be detected.
@@ -50,6 +74,7 @@ fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Findin
     let started = ready::terminations(pod, &container.name).next()?.started_at.as_ref()?;
     let latest = |prefix: String| {
         let since = events.iter().filter(|event| event.last_timestamp.as_ref().is_some_and(|at| at > started));
+        let since = since.filter(|event| may_be_about(event, &container.name));
         let matching =
             since.filter(|event| event.message.as_ref().is_some_and(|text| text.to_lowercase().starts_with(&prefix)));
         matching.max_by_key(|event| event.last_timestamp.clone())?.message.clone()
@@ -57,14 +82,51 @@ fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Findin
     let probes = [("liveness", &container.liveness_probe), ("startup", &container.startup_probe)];
     probes.into_iter().find_map(|(probe, specified)| {
         latest(format!("container {} failed {probe} probe", container.name))?;
-        let settings = settings(specified.as_ref()?);
+        let specified = specified.as_ref()?;
         let answer = latest(format!("{probe} probe failed"));
-        let finding = Finding::from(KilledByProbe { container: container.name.clone(), probe, settings, answer });
-        Some(match container.startup_probe {
-            None => finding.hint("if the program only needs longer to start, add a startupProbe"),
-            Some(_) => finding,
+        let advice = advice(container, specified, answer.as_deref(), has_been_ready(pod, container, started));
+        let settings = settings(specified);
+        let container = container.name.clone();
+        let finding = Finding::from(KilledByProbe { container, probe: probe.to_owned(), settings, answer });
+        Some(match advice {
+            Some(advice) => finding.hint(&advice),
+            None => finding,
         })
     })
+}
+
+/// Whether the container has passed its readiness probe at some time since it `started`.
+fn has_been_ready(pod: &Pod, container: &Container, started: &Time) -> bool {
+    let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
+    let has_changed = conditions.any(|condition| {
+        condition.type_ == "Ready" && condition.last_transition_time.as_ref().is_some_and(|at| at > started)
+    });
+    container.readiness_probe.is_some() && has_changed
+}
+
+/// What to do about a probe that has killed its container. More time helps only a program that has not answered yet.
+fn advice(container: &Container, probe: &Probe, answer: Option<&str>, has_been_ready: bool) -> Option<String> {
+    match Answer::from_message(answer?) {
+        Answer::WrongRequest => Some(match probe.http_get.as_ref().and_then(|get| get.path.as_ref()) {
+            Some(path) => format!("the program answers, but does not serve {path}; correct the probe's path"),
+            None => "correct what the probe asks for".to_owned(),
+        }),
+        Answer::Denied => Some("the program answers, but asks for credentials; probe something that needs none".into()),
+        Answer::Unhealthy => None,
+        Answer::NotYet => match undeclared_port(container, probe) {
+            Some(port) => Some(format!("the probe asks port {port}, which is not among the container's ports")),
+            None if has_been_ready || container.startup_probe.is_some() => None,
+            None => Some("if the program only needs longer to start, add a startupProbe".to_owned()),
+        },
+    }
+}
+
+/// The port of the probe, if the container lists only others.
+fn undeclared_port(container: &Container, probe: &Probe) -> Option<i32> {
+    let http = probe.http_get.as_ref().map(|get| &get.port);
+    let IntOrString::Int(port) = http.or(probe.tcp_socket.as_ref().map(|socket| &socket.port))? else { return None };
+    let declared = container.ports.as_ref().filter(|ports| !ports.is_empty())?;
+    declared.iter().all(|declared| declared.container_port != *port).then_some(*port)
 }
 
 /// The settings that decide when a probe gives up.
@@ -95,6 +157,26 @@ pub(crate) fn explained(result: CheckResult, cause: Option<Finding>) -> CheckRes
 mod tests {
     use super::*;
     use serde_json::from_value;
+
+    #[test]
+    fn a_startup_probe_is_advised_only_for_a_program_that_has_not_answered_yet() {
+        let refused = "dial tcp 10.0.0.4:80: connect: connection refused";
+        for (port, answer, has_been_ready, expected) in [
+            (80, refused, false, Some("add a startupProbe")),
+            (80, "HTTP probe failed with statuscode: 503", false, Some("add a startupProbe")),
+            (80, refused, true, None),
+            (81, refused, false, Some("port 81")),
+            (80, "HTTP probe failed with statuscode: 404", false, Some("does not serve /alive")),
+            (80, "HTTP probe failed with statuscode: 403", false, Some("credentials")),
+            (80, "HTTP probe failed with statuscode: 500", false, None),
+        ] {
+            let container = from_value(json!({"name": "c", "ports": [{"containerPort": 80}]})).unwrap();
+            let probe = from_value(json!({"httpGet": {"path": "/alive", "port": port}})).unwrap();
+            let found = advice(&container, &probe, Some(&format!("Liveness probe failed: {answer}")), has_been_ready);
+            assert_eq!(found.is_some(), expected.is_some(), "{answer}: {found:?}");
+            assert!(found.zip(expected).is_none_or(|(found, words)| found.contains(words)), "{answer}");
+        }
+    }
 
     #[test]
     fn a_kill_is_explained_by_the_limit_or_by_a_probe_that_failed_since_the_container_started() {

@@ -18,6 +18,7 @@
 //! - `controllers`: waiting for the workloads that controllers create
 //! - [`phases`]: the order of applying objects; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
+//! - [`evidence`]: what a failing container shows, and which causes that rules out
 //! - [`generated`]: failures that values which Gauntlet generated may have caused
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: digests of a system's files
@@ -51,6 +52,7 @@ mod decisions;
 pub mod diagnostics;
 mod diagnostics_session;
 pub mod directory;
+pub mod evidence;
 mod excerpt;
 pub mod experiment;
 pub mod failure;

@@ -2,7 +2,8 @@
 //! data for it to work on. Does no I/O.
 
 use gauntlet_core::Finding;
-use gauntlet_core::startup::{NotStarted, StartupCause, exit_reason};
+use gauntlet_core::startup::symptoms::exit_reason;
+use gauntlet_core::startup::{NotStarted, StartupCause};
 
 /// What programs write when they lack a command, an option, credentials or permissions.
 const DEFECTS: [&str; 11] = [

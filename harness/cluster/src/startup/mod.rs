@@ -284,7 +284,7 @@ impl Startup {
             StartupCause::JobFailed { .. } => true,
             // A program may keep exiting until its dependencies answer. So a crash is permanent only if the failed
             // attempt began after all other workloads had stopped making progress.
-            StartupCause::CrashLoop { .. } => {
+            StartupCause::CrashLoop { .. } | StartupCause::KilledByProbe { .. } => {
                 startup_state == StartupState::Still && crashes_repeatedly(problem, snapshot)
             }
             StartupCause::NotScheduled { .. } => {

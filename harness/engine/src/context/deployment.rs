@@ -13,6 +13,7 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::undeclared::UndeclaredPort;
 use gauntlet_core::manifests::workload::Workload;
+use gauntlet_core::startup::symptoms::Symptoms;
 use gauntlet_core::{Contract, Error};
 use serde_json::Value;
 use std::fmt::Display;
@@ -198,7 +199,7 @@ impl DeploymentContext {
 
     /// Returns the values that Gauntlet generated because the manifests lack them, such as the keys of a Secret, and
     /// that may have caused `problem`. See [`crate::generated::unless_generated`].
-    pub fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
-        self.release.system.generated_values(problem, snapshot)
+    pub fn generated_values(&self, problem: &Problem, snapshot: &Snapshot, symptoms: &Symptoms) -> Vec<String> {
+        self.release.system.generated_values(problem, snapshot, symptoms)
     }
 }

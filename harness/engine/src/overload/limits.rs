@@ -3,6 +3,7 @@
 //! peers as failed. Does no I/O.
 
 use super::pressure::{Pressure, Readings};
+use crate::evidence::may_be_slowness;
 use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
 use gauntlet_core::finding::TimedOut;
@@ -45,7 +46,10 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
 /// that it depends on from forming.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
     let cause = result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
-    let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
+    let may_be_late = matches!(
+        cause,
+        Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. } | StartupCause::KilledByProbe { .. })
+    );
     let is_slow = result.is_failed() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
     inconclusive_under(
         result,
@@ -64,8 +68,9 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
     result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
 
+/// No pressure explains a container whose error or whose probe's answer has nothing to do with time.
 fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
-    let Some(pressure) = pressure else { return result };
+    let Some(pressure) = pressure.filter(|_| may_be_slowness(&result)) else { return result };
     result.inconclusive_because(Overloaded {
         // The cast is safe, because the value is small and not negative.
         runnable: pressure.runnable.round() as u32,
@@ -145,7 +150,32 @@ mod tests {
     use super::super::tests::{readings, readings_from};
     use super::*;
     use gauntlet_core::checks::findings::NoLongerReady;
+    use gauntlet_core::startup::symptoms::{End, Symptoms};
     use gauntlet_core::{Check, Finding, Outcome};
+
+    #[test]
+    fn no_pressure_explains_an_error_or_an_answer_that_is_not_about_time() {
+        let answered = |status| format!("Liveness probe failed: HTTP probe failed with statuscode: {status}");
+        for (line, end, expected) in [
+            ("error: timed out waiting for the leader", End::Exited(Some(1)), Outcome::Inconclusive),
+            ("ERROR:  column \"total\" does not exist", End::Exited(Some(1)), Outcome::Failed),
+            ("", End::Running(Some(&answered(503))), Outcome::Inconclusive),
+            ("", End::Running(Some(&answered(404))), Outcome::Failed),
+        ] {
+            let failed = |finding: Finding| {
+                let result = Check::new("a.b", "c", "p").failed(finding);
+                crate::evidence::marked(result, &Symptoms::new(&[line.to_owned()], end))
+            };
+            let crash = StartupCause::CrashLoop { restarts: 3, exit_code: Some(1) };
+            let timed_out = TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None };
+            let outcomes = [
+                unless_start_overloaded(failed(crash.into()), &readings(100), 0, 60_000_000),
+                unless_pods_starved(failed(NoLongerReady { pods: vec![] }.into()), &readings(100), 60_000_000),
+                unless_overloaded(failed(timed_out.into()), &readings(100), 60_000_000),
+            ];
+            assert_eq!(outcomes.map(|result| result.outcome), [expected; 3], "{line} {end:?}");
+        }
+    }
 
     #[test]
     fn only_a_long_start_under_extreme_pressure_is_inconclusive() {

@@ -2,7 +2,8 @@
 //! briefly for them, and fails them only for problems that the missing operator cannot explain. All other workloads are
 //! checked as usual.
 
-use super::{NAMED, Start, StartupDelays, last_lines, result};
+use super::{NAMED, Start, StartupDelays, result};
+use crate::evidence::Evidence;
 use crate::generated::may_depend_on_values;
 use crate::system::System;
 use gauntlet_cluster::connections;
@@ -40,10 +41,12 @@ impl Start<'_> {
                 unexplained.push((problem, outcome));
                 continue;
             };
-            if results.len() < NAMED && reported.insert(problem.workload.clone()) {
-                let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-                let seen =
-                    result(self.scenario, deployment, problem, Outcome::Inconclusive, log, StartupDelays::default());
+            let evidence = Evidence::of_problem(self.access(), &snapshot, self.redactor, &problem).await;
+            if evidence.symptoms.defect().is_some() {
+                unexplained.push((problem, outcome));
+            } else if results.len() < NAMED && reported.insert(problem.workload.clone()) {
+                let late = StartupDelays::default();
+                let seen = result(self.scenario, deployment, problem, Outcome::Inconclusive, &evidence, late);
                 let finding = Finding::from(OperatorAbsent { seen: Some(seen.finding), ..reason.clone() });
                 results.push(CheckResult { finding, ..seen });
             }
@@ -106,13 +109,16 @@ fn peer(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> Peer {
 pub(super) struct DependentsTimer {
     /// Workloads that have crashed for a reason of their own.
     crashed: BTreeSet<WorkloadRef>,
+    /// Dependents that have shown a defect of their own. They are waited for like any other workload.
+    defective: BTreeSet<WorkloadRef>,
     others_up_since: Option<Instant>,
 }
 
 impl DependentsTimer {
     /// Returns the workloads that Gauntlet must still wait for, and the problems that no absent operator explains.
     pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
-        let dependents = start.dependents().await;
+        let mut dependents = start.dependents().await;
+        dependents.retain(|dependent, _| self.defective.iter().all(|workload| peer(workload) != *dependent));
         problems.retain(|problem| cause(start.system, &dependents, problem).is_none());
         self.crashed
             .extend(problems.iter().filter(|problem| problem.is_crash()).map(|problem| problem.workload.clone()));
@@ -126,7 +132,7 @@ impl DependentsTimer {
 
     /// Returns the problems of the dependents once the `awaited` workloads have stayed up for [`OTHERS_UP_FOR`], and
     /// nothing before then. `waited` is the time elapsed so far.
-    pub fn given_up(
+    pub async fn given_up(
         &mut self,
         start: &Start<'_>,
         awaited: &[WorkloadRef],
@@ -144,6 +150,12 @@ impl DependentsTimer {
             start.workloads.iter().filter(|workload| !awaited.contains(workload)).cloned().collect();
         let mut found = Start { workloads: &rest, ..*start }.problems(snapshot, existing);
         found.extend(unready(&rest, snapshot, existing, &found, waited));
+        for problem in &found {
+            let evidence = Evidence::of_problem(start.access(), snapshot, start.redactor, problem).await;
+            if evidence.symptoms.defect().is_some() && self.defective.insert(problem.workload.clone()) {
+                return vec![];
+            }
+        }
         found
     }
 }

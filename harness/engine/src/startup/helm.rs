@@ -183,7 +183,9 @@ impl HelmRun<'_> {
         let snapshot = self.start.view.snapshot();
         let hook = problem.workload.clone();
         let events = hooks.created(&snapshot).remove(&hook).unwrap_or_default();
-        let is_inconclusive = hook.is_undecided(&snapshot) || self.lacks_secret_of_user(&problem.cause);
+        // A stub explains that a hook does not end, but not that another of its containers fails.
+        let runs_on = matches!(problem.cause, StartupCause::NotReady { .. });
+        let is_inconclusive = (runs_on && hook.is_undecided(&snapshot)) || self.lacks_secret_of_user(&problem.cause);
         let workloads = self.watched(hooks, &snapshot);
         let after = Some(hooks.begun.elapsed());
         let start = Start { workloads: &workloads, ..self.start };

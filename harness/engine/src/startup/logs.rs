@@ -1,7 +1,8 @@
 //! Reads logs while a deployment starts. The logs of crashing containers are shown to the user without waiting for the
 //! verdict. The logs of starting workloads are scanned for signs of progress.
 
-use super::{Start, last_lines};
+use super::Start;
+use crate::evidence::Evidence;
 use gauntlet_cluster::Progress;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::startup::{Startup, WorkloadRef};
@@ -36,11 +37,16 @@ impl StartLogs {
             if first.elapsed() < SHOWN_AFTER || !self.shown.insert(workload.clone()) {
                 continue;
             }
-            let lines = last_lines(start.cluster.access(), snapshot, start.redactor, &crash).await;
+            let evidence = Evidence::of_problem(start.cluster.access(), snapshot, start.redactor, &crash).await;
+            let ended = match evidence.killed_by_probe() {
+                Some(kill) => format!("was killed by its {} probe", kill.probe),
+                None => "has crashed".to_owned(),
+            };
+            let lines = evidence.log;
             let log =
                 if lines.is_empty() { " has no log".to_owned() } else { format!(" wrote:\n  {}", lines.join("\n  ")) };
             let place = [crash.pod, crash.container].into_iter().flatten().collect::<Vec<String>>().join("/");
-            progress.note(&format!("{} has crashed and is not up yet; {place}{log}", workload.name));
+            progress.note(&format!("{} {ended} and is not up yet; {place}{log}", workload.name));
         }
     }
 

@@ -10,16 +10,14 @@ pub(crate) use helm::HelmRun;
 pub(crate) use part::Part;
 
 use crate::bus::Emitter;
+use crate::evidence::Evidence;
 use crate::generated::{mark_dependents_inconclusive, unless_generated};
 use crate::image_failures::{self, Failing};
-use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
 use crate::system::System;
 use dependents::DependentsTimer;
 use gauntlet_cluster::apply::Refusal;
-use gauntlet_cluster::diagnostics::learn_secrets;
-use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
@@ -34,6 +32,7 @@ use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, room};
 use gauntlet_core::resolved_image::ResolvedImage;
+use gauntlet_core::startup::symptoms::{Symptom, Symptoms};
 use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::{
     Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings,
@@ -63,12 +62,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// When a deployment is certain to fail, pods with failing probes are reported too, but only if the start has taken at
 /// least this long. Before that, most programs are still starting.
 const PROBED_FOR: Duration = Duration::from_secs(30);
-
-/// Lines of a container's log that a result quotes.
-const LINES: usize = 5;
-
-/// Number of log lines to read. The redactor may need earlier lines to recognize a secret.
-const READ_LINES: i64 = 50;
 
 /// Maximum number of failing workloads to report. Any further workloads are often just waiting for the reported ones.
 const NAMED: usize = 8;
@@ -103,7 +96,9 @@ impl From<Error> for StartupFailure {
 /// an error event.
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
-    let failed = |problem| result(scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+    let failed = |problem| {
+        result(scenario, deployment, problem, Outcome::Failed, &Evidence::default(), StartupDelays::default())
+    };
     let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(failed).collect();
     if !missing.is_empty() {
         return Err(StartupFailure::Failed(missing));
@@ -234,7 +229,8 @@ impl Start<'_> {
                     return Err(without_driver(workload, &driver));
                 }
                 certain = startup.stalled_problems(Instant::now(), &awaited, &snapshot, &existing);
-                certain.extend(dependents_timer.given_up(self, &awaited, (&snapshot, &existing), begun.elapsed()));
+                certain
+                    .extend(dependents_timer.given_up(self, &awaited, (&snapshot, &existing), begun.elapsed()).await);
                 certain.retain(|problem| !beside.contains(&problem.workload));
             }
             if !certain.is_empty() {
@@ -292,23 +288,18 @@ impl Start<'_> {
         let (mut all, dependent_results) = self.set_dependents_aside(deployment, all.collect()).await;
         // The list is truncated below. Keep one workload that uses generated values in it, because the other workloads
         // may just be waiting for that workload.
-        let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
+        let has_generated =
+            |problem: &Problem| !self.system.generated_values(problem, &snapshot, &Symptoms::default()).is_empty();
         if let Some(at) = all.iter().position(|(problem, _)| has_generated(problem)).filter(|at| *at >= NAMED) {
             all.swap(at, NAMED - 1);
         }
         all.truncate(NAMED);
-        let mut logs = Vec::new();
+        let mut evidence = Vec::new();
         let mut external_causes = Vec::new();
         for (problem, _) in &all {
-            let log = last_lines(self.access(), &snapshot, self.redactor, problem).await;
-            let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
-            let was_oom_killed = place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name));
-            external_causes.push(if was_oom_killed {
-                None
-            } else {
-                self.why_inconclusive(problem, &snapshot, &log).await
-            });
-            logs.push(log);
+            let shown = Evidence::of_problem(self.access(), &snapshot, self.redactor, problem).await;
+            external_causes.push(self.why_inconclusive(problem, &snapshot, &shown).await);
+            evidence.push(shown);
         }
         let isolated = self.isolated().await;
         if let Some((at, error)) =
@@ -319,10 +310,10 @@ impl Start<'_> {
                 all.iter().zip(&external_causes).filter(|(_, external_cause)| external_cause.is_some());
             let with_external_cause: Vec<WorkloadRef> =
                 with_external_cause.map(|((problem, _), _)| problem.workload.clone()).collect();
-            for ((problem, outcome), external_cause) in all.iter_mut().zip(&external_causes) {
+            for (((problem, outcome), external_cause), shown) in all.iter_mut().zip(&external_causes).zip(&evidence) {
                 let has_own_cause = has_invalid_pod_spec(problem, &snapshot)
                     || (!with_external_cause.contains(&problem.workload)
-                        && is_independent(problem, &isolated, &creators));
+                        && (shown.symptoms.defect().is_some() || is_independent(problem, &isolated, &creators)));
                 if external_cause.is_some() || !has_own_cause {
                     *outcome = Outcome::Inconclusive;
                 }
@@ -333,23 +324,29 @@ impl Start<'_> {
             }
         }
         let mut results = Vec::new();
-        for (((problem, outcome), log), external_cause) in all.into_iter().zip(logs).zip(external_causes) {
-            let kill = match problem.pod_in(&snapshot).zip(problem.container.as_ref()) {
-                Some((pod, name)) => killed::why(self.access(), pod, Some(name)).await,
-                None => None,
-            };
-            let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
-            let late = StartupDelays { may_be_too_early: may_be_too_early(&problem, &snapshot, &policies), delays };
+        let is_job_running = all.iter().any(|(problem, _)| {
+            !problem.workload.is_serving() && matches!(problem.cause, StartupCause::NotReady { .. })
+        });
+        for (((problem, outcome), shown), external_cause) in all.into_iter().zip(evidence).zip(external_causes) {
+            let mut late = StartupDelays::default();
+            if shown.symptoms.defect().is_none() {
+                late.delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
+                late.may_be_too_early = may_be_too_early(&problem, &snapshot, &policies);
+            }
             let overload = self.why_late(&problem, &snapshot, processors).await;
-            let generated = self.system.generated_values(&problem, &snapshot);
-            let mut result =
-                unless_generated(result(self.scenario, deployment, problem, outcome, log, late), generated);
+            let generated = self.system.generated_values(&problem, &snapshot, &shown.symptoms);
+            let result = result(self.scenario, deployment, problem, outcome, &shown, late);
+            let mut result = unless_generated(result, generated);
             if let Some(why) = external_cause.as_ref().and_then(|error| error.message.lines().next()) {
                 result.finding = result.finding.hint(why);
             }
             results.push(match overload {
                 Some(finding) => CheckResult { outcome: Outcome::Inconclusive, finding, ..result },
-                None => processors.unless_start_overloaded(killed::explained(result, kill)),
+                // A table may be missing only because the Job that creates it is slow.
+                None if is_job_running && shown.symptoms.symptom == Symptom::Schema => {
+                    processors.unless_start_overloaded(result)
+                }
+                None => processors.unless_start_overloaded(shown.explained(result)),
             });
         }
         mark_dependents_inconclusive(&mut results, &isolated);
@@ -358,7 +355,10 @@ impl Start<'_> {
     }
 
     /// Why a container that crashes or does not become ready might work on a real cluster.
-    async fn why_inconclusive(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
+    async fn why_inconclusive(&self, problem: &Problem, snapshot: &Snapshot, evidence: &Evidence) -> Option<Error> {
+        if evidence.symptoms.symptom == Symptom::OutOfMemory {
+            return None;
+        }
         let name = problem.pod.as_ref()?;
         if let Some(error) = runtime_error::of_node(problem.pod_in(snapshot)?) {
             return Some(error);
@@ -366,14 +366,18 @@ impl Start<'_> {
         let pod = json!(problem.pod_in(snapshot)?);
         let pod = json!({"kind": "Pod", "spec": pod["spec"]});
         let message = match &problem.cause {
-            StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. } => None,
+            StartupCause::CrashLoop { .. } | StartupCause::JobFailed { .. } => {
+                evidence.killed_by_probe().and_then(|kill| kill.answer).map(|answer| self.redactor.text(&answer))
+            }
             StartupCause::NotReady { message, .. } => Some(self.redactor.text(message)),
             _ => return None,
         };
         if let Some(error) = message.as_deref().and_then(runtime_error::of_sandbox) {
             return Some(error);
         }
-        let lines: Vec<String> = log.iter().cloned().chain(message).collect();
+        let symptoms = &evidence.symptoms;
+        let lines: Vec<String> = evidence.log.iter().cloned().chain(message.clone()).collect();
+        let relevant: Vec<String> = symptoms.relevant_lines().iter().cloned().chain(message).collect();
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
         let mut resolved_images = self.system.resolved_images.clone();
         if !self.system.contract.packaged_programs {
@@ -382,16 +386,25 @@ impl Start<'_> {
             resolved_images.extend(self.cluster.late_images().await.unwrap_or_default());
         }
         // Exit codes from 128 up mean that a signal killed the container.
-        let exits = matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. });
+        let exits =
+            matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. }) && evidence.kill.is_none();
         let is_failing_container =
             |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_failing_container).find_map(|container| {
-            if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
+            if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &relevant) {
                 return Some(Error { message: error.message + &image_failures::quoted(&lines), ..error });
             }
             let resolved = resolved_images.get(container["image"].as_str()?)?;
-            Failing { container, resolved, lines: &lines, missed_hosts: &missed_hosts, exits }
-                .why_inconclusive(self.system.known_objects())
+            Failing {
+                container,
+                resolved,
+                lines: &lines,
+                relevant: &relevant,
+                symptoms,
+                missed_hosts: &missed_hosts,
+                exits,
+            }
+            .why_inconclusive(self.system.known_objects())
         })
     }
 
@@ -432,37 +445,6 @@ impl Start<'_> {
         others.retain(|other| !known.iter().any(|known| known.workload == other.workload));
         others
     }
-}
-
-/// The last log lines of the problem's container. Falls back to the previous instance's log, then to the termination
-/// message.
-pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redactor, problem: &Problem) -> Vec<String> {
-    let Some(pod) = &problem.pod else { return vec![] };
-    let Some(container) = &problem.container else { return vec![] };
-    let place = ContainerRef { namespace: &problem.workload.namespace, pod, container };
-    // Read the Secrets again for redaction, because a controller may have created new ones a moment ago.
-    if let Err(error) = learn_secrets(access, redactor, &[place.namespace.to_owned()].into()).await {
-        return vec![format!("the log is not shown, since it cannot be redacted: {error}")];
-    }
-    for previous in [false, true] {
-        let text = exec::logs(access, place, previous, Some(READ_LINES)).await;
-        if let Ok(text) = text.inspect_err(|error| tracing::debug!(%error, "no log of {place}"))
-            && !text.trim().is_empty()
-        {
-            let text = redactor.text(&text);
-            let lines: Vec<&str> = text.lines().collect();
-            // Each line begins with a timestamp.
-            let message = |line: &&str| line.split_once(' ').map_or(*line, |(_, message)| message).to_owned();
-            return lines[lines.len().saturating_sub(LINES)..].iter().map(message).collect();
-        }
-    }
-    // A container that failed to start has no log, only a termination message.
-    let ended = snapshot.pod(place.namespace, pod);
-    ended
-        .and_then(|pod| ready::termination_message(pod, container))
-        .map(|text| redactor.text(&text))
-        .into_iter()
-        .collect()
 }
 
 /// Whether the kubelet or the runtime refused to start the container because of its pod spec.
@@ -574,7 +556,7 @@ fn result(
     deployment: OverlayContract<'_>,
     problem: Problem,
     outcome: Outcome,
-    log: Vec<String>,
+    evidence: &Evidence,
     late: StartupDelays,
 ) -> CheckResult {
     let WorkloadRef { kind, namespace, name, .. } = problem.workload.clone();
@@ -588,7 +570,7 @@ fn result(
     let name_of_check = if kind == "Job" { JOB_ENDS } else { WORKLOAD_STARTS };
     let check = Check::new(scenario, name_of_check, promise);
     let check = check.about(Subject::workload(name)).when(Situation::NoFault);
-    check.with_outcome(outcome, not_started(problem, log, late))
+    check.with_outcome(outcome, not_started(problem, evidence, late))
 }
 
 /// Delays caused by the cluster, such as a slow image pull or a stale DNS answer, that may explain why a pod has not
@@ -602,9 +584,11 @@ pub struct StartupDelays {
 }
 
 /// The finding for a problem, with the container's last log lines and the cluster delays that affected its pod.
-pub fn not_started(problem: Problem, log: Vec<String>, late: StartupDelays) -> Finding {
+pub fn not_started(problem: Problem, evidence: &Evidence, late: StartupDelays) -> Finding {
     let StartupDelays { may_be_too_early, delays } = late;
     let Problem { pod, container, cause, .. } = problem;
+    let cause = evidence.cause(cause);
+    let log = evidence.log.clone();
     NotStarted { pod, container, cause, log, may_be_too_early, delays, generated: vec![] }.into()
 }
 
@@ -625,8 +609,14 @@ mod tests {
         let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
-            let result =
-                result("redis.failover", deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+            let result = result(
+                "redis.failover",
+                deployment,
+                problem,
+                Outcome::Failed,
+                &Evidence::default(),
+                StartupDelays::default(),
+            );
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);

@@ -1,6 +1,7 @@
 //! Waits for one part of a deployment to start, such as a sync wave, before the rest is applied.
 
 use super::{Start, StartupDelays, StartupFailure, result};
+use crate::evidence::Evidence;
 use crate::phases::{input_of, is_synced};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
@@ -62,8 +63,14 @@ impl Start<'_> {
             {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
-                let mut result =
-                    result(self.scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+                let mut result = result(
+                    self.scenario,
+                    deployment,
+                    problem,
+                    Outcome::Failed,
+                    &Evidence::default(),
+                    StartupDelays::default(),
+                );
                 result.finding =
                     result.finding.hint("Argo CD applies its source only later: move that to an earlier wave");
                 results.push(result);

@@ -32,9 +32,10 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, built_in_check, findings};
+use gauntlet_engine::evidence::Evidence;
 use gauntlet_engine::generated::unless_generated;
 use gauntlet_engine::release::UnservedResource;
-use gauntlet_engine::startup::{self, StartupDelays, last_lines, not_started};
+use gauntlet_engine::startup::{self, StartupDelays, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_stores::driver::survey::may_be_replicated;
 use gauntlet_stores::driver::watch::check_replication;
@@ -227,12 +228,15 @@ async fn unless_crashed_with_generated(
     let has_ended = result.finding.is::<Restarted>() || result.finding.is::<NoLongerReady>();
     let crash = workload.last_crash(&snapshot).filter(|crash| result.is_failed() && has_ended && has_exited(crash));
     let Some(crash) = crash else { return result };
-    let generated = ctx.generated_values(&crash, &snapshot);
+    let evidence = Evidence::of_problem(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
+    let generated = ctx.generated_values(&crash, &snapshot, &evidence.symptoms);
     if generated.is_empty() {
         return result;
     }
-    let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
-    unless_generated(CheckResult { finding: not_started(crash, log, StartupDelays::default()), ..result }, generated)
+    unless_generated(
+        CheckResult { finding: not_started(crash, &evidence, StartupDelays::default()), ..result },
+        generated,
+    )
 }
 
 /// Records that the manifests were accepted and the workloads have started. This needs no test, because a scenario
@@ -324,10 +328,11 @@ async fn check_running_jobs(ctx: &InspectionContext) {
         for problem in found {
             let delays = met_delays(ctx.cluster(), &problem, &snapshot, &policies).await;
             let late = StartupDelays { may_be_too_early: may_be_too_early(&problem, &snapshot, &policies), delays };
-            let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
+            let evidence = Evidence::of_problem(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
-            let generated = ctx.generated_values(&problem, &snapshot);
-            ctx.record(unless_generated(check.failed(not_started(problem, log, late)), generated));
+            let generated = ctx.generated_values(&problem, &snapshot, &evidence.symptoms);
+            let result = unless_generated(check.failed(not_started(problem, &evidence, late)), generated);
+            ctx.record(evidence.explained(result));
         }
     }
     let snapshot = ctx.view().snapshot();
@@ -378,7 +383,10 @@ fn still_runs(
     }
     let awaited = WorkloadRef { may_run_on: false, ..job.clone() };
     let found = unready(std::slice::from_ref(&awaited), snapshot, &Existing::default(), &[], age);
-    found.into_iter().map(|problem| check.failed(not_started(problem, vec![], StartupDelays::default()))).collect()
+    found
+        .into_iter()
+        .map(|problem| check.failed(not_started(problem, &Evidence::default(), StartupDelays::default())))
+        .collect()
 }
 
 /// Makes endpoints for the individual pods behind Services. A headless Service contributes a few of its pods. Any other

@@ -8,7 +8,10 @@ use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::startup::NotStarted;
+use gauntlet_core::startup::symptoms::{End, Symptom, Symptoms};
 use gauntlet_core::{Finding, findings};
+use gauntlet_engine::evidence::has_defect;
 
 findings! {
     CallFails { caller: String, obstacle: Finding } = "call-fails" => format!("{caller}: {obstacle}");
@@ -24,6 +27,12 @@ const MAX_CALLS: usize = 2;
 
 pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let is_failing = failed_check.is_of_pods() || failed_check.result.check.is(SERVICE_ANSWERS);
+    if has_defect(failed_check.result) {
+        return vec![];
+    }
+    // A program that has stated another error may have done without the call.
+    let log = failed_check.result.finding.read::<NotStarted>().map(|failure| failure.log).unwrap_or_default();
+    let is_guess = matches!(Symptoms::new(&log, End::Exited(None)).symptom, Symptom::Schema | Symptom::Other);
     let causes_for = |workload: &Workload<'_>| {
         let calls = failed_check.failure.facts.calls.iter();
         let observed_calls = calls.filter(|call| {
@@ -32,7 +41,7 @@ pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         let cause = |obstacle: &Finding| {
             let finding =
                 CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
-            Cause::new(finding, field(failed_check, workload, obstacle))
+            Cause { is_guess, ..Cause::new(finding, field(failed_check, workload, obstacle)) }
         };
         observed_calls.flat_map(|call| &call.obstacles).take(MAX_CALLS).map(cause).collect::<Vec<Cause>>()
     };

@@ -207,13 +207,26 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
 }
 
 #[test]
-fn a_read_only_root_is_blamed_only_if_the_log_complains_of_it() {
+fn a_read_only_root_is_blamed_only_if_the_container_has_died_of_it() {
     let objects = objects("Deployment", json!({}), json!({"securityContext": {"readOnlyRootFilesystem": true}}));
     let result = check(WORKLOAD_STARTS, Subject::workload("db")).failed(Finding::quote("crashes"));
-    for (log, causes) in [("t cannot write /x: Read-only file system", 1), ("t bad option", 0)] {
+    let mut crashed = json!(*pod("a", 2));
+    crashed["status"]["containerStatuses"][0]["lastState"] =
+        json!({"terminated": {"exitCode": 1, "finishedAt": "1970-01-01T00:01:40Z"}});
+    let crashed: Arc<Pod> = Arc::new(serde_json::from_value(crashed).unwrap());
+    for (second, log, causes) in [
+        (40, "cannot write /x: Read-only file system", 1),
+        (40, "OSError: Read-only file system: '/x'\n  at save\nexit status 1", 1),
+        (20, "cannot write /x: Read-only file system", 0),
+        (40, "warning: cannot write /x: Read-only file system", 0),
+        (40, "cannot write /x: Read-only file system\nfatal: no database", 0),
+        (40, "cannot write /x: Read-only file system\nlistening", 0),
+        (40, "bad option", 0),
+    ] {
+        let log: String = log.lines().map(|line| format!("1970-01-01T00:01:{second}.5Z {line}\n")).collect();
         let facts = Facts {
-            after: vec![pod("a", 2)],
-            files: vec![file("logs/shop.db-0.db.previous.log", log)],
+            after: vec![crashed.clone()],
+            files: vec![file("logs/shop.db-0.db.previous.log", &log)],
             ..Facts::default()
         };
         let lines = explained(&objects, result.clone(), &facts);

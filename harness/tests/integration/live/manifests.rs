@@ -300,6 +300,13 @@ fn a_failure_with_a_generated_value_names_it_and_is_inconclusive() {
     assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet generated", "vendor/license"]);
 }
 
+fn a_generated_value_does_not_excuse_a_broken_program() {
+    live_test::require_root();
+    let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
+    let job = job.replace("echo last words", "echo ImportError: no name cart");
+    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 1, &["ImportError"]);
+}
+
 fn scenarios_without_a_cluster_need_no_programs() {
     let place = Place::new();
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: 'patroni:3'}]}}";
@@ -340,6 +347,8 @@ pub fn tests() -> Vec<live_test::Test> {
         warnings_of_the_api_are_reported_with_their_objects,
         a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected,
         a_failure_with_a_generated_value_names_it_and_is_inconclusive,
+        #[slow]
+        a_generated_value_does_not_excuse_a_broken_program,
         scenarios_without_a_cluster_need_no_programs,
         a_misspelt_official_image_gets_no_stub,
         #[slow]

@@ -1,7 +1,7 @@
 //! Detects failures that the deployment did not cause: an overloaded machine, or values that Gauntlet generated.
 
 use super::InspectionContext;
-use crate::killed;
+use crate::evidence::Evidence;
 use crate::startup::{Start, StartupFailure};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::{Check, CheckResult, Finding, Outcome};
@@ -11,10 +11,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The number of failing pods whose logs are read. Further ones mostly fail alike.
+const EXAMINED_PODS: usize = 8;
+
 impl InspectionContext {
     /// Changes a failed result to inconclusive in two cases: the only problem of these pods is that their probes timed
-    /// out on an overloaded machine, or the failure follows a minute of extreme CPU pressure. If the result stays
-    /// failed and a container was killed, the reason for the kill is added to the result.
+    /// out on an overloaded machine, or the failure follows a minute of extreme CPU pressure and may be one of
+    /// time. If the result stays failed and a container was killed, the reason for the kill is added to the result.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,
@@ -32,17 +35,26 @@ impl InspectionContext {
         if present.len() < pods.len() {
             return result;
         }
-        let mut kill = None;
-        for pod in &present {
-            kill = killed::why(self.access(), pod, None).await;
-            if kill.is_some() {
-                break;
-            }
-        }
+        let evidence = self.evidence(&present).await;
         match self.grading.processors.why_late(self.access(), namespace, &present, self.noticed.begun).await {
             Some(finding) => CheckResult { outcome: Outcome::Inconclusive, finding, ..result },
-            None => self.grading.processors.unless_pods_starved(killed::explained(result, kill)),
+            None => self.grading.processors.unless_pods_starved(evidence.explained(result)),
         }
+    }
+
+    /// The most telling evidence of these pods: the first that rules out slowness, or else the first of a kill.
+    pub(super) async fn evidence(&self, pods: &[Arc<Pod>]) -> Evidence {
+        let mut found = Evidence::default();
+        for pod in pods.iter().take(EXAMINED_PODS) {
+            let evidence = Evidence::of_pod(self.access(), &self.redactor, pod, self.noticed.begun).await;
+            if !evidence.symptoms.may_be_slowness() {
+                return evidence;
+            }
+            if found.kill.is_none() {
+                found = evidence;
+            }
+        }
+        found
     }
 
     /// Changes the outcome to inconclusive if the check has failed after a minute of extreme CPU pressure on this

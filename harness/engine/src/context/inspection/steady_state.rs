@@ -2,6 +2,8 @@
 
 use super::InspectionContext;
 use crate::bus::now_us;
+use crate::evidence::marked;
+use crate::histories::ClientHistories;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::unmet_conditions;
@@ -68,7 +70,16 @@ impl InspectionContext {
         };
         let met = self.await_recovery(what, within, condition).await;
         let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));
-        self.check_input(SteadyState { check, from_us, limit_us, seen });
+        let mut unready = Vec::new();
+        if met.is_err() {
+            let snapshot = self.view().snapshot();
+            let pods = self.workloads.iter().flat_map(|workload| workload.pods(&snapshot));
+            let staying = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none() && !ready::is_finished(pod));
+            unready.extend(staying.filter(|pod| !ready::is_ready(pod)).cloned());
+        }
+        let symptoms = self.evidence(&unready).await.symptoms;
+        let checked = self.judge(&ClientHistories::new(), &SteadyState { check, from_us, limit_us, seen });
+        checked.results.into_iter().for_each(|result| self.record(marked(result, &symptoms)));
         met.is_ok()
     }
 }

@@ -2,6 +2,7 @@
 //! shows how such a workload would behave with the operator.
 
 use super::ResultContext;
+use crate::evidence::has_defect;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::connections::Peer;
 use gauntlet_core::{CheckResult, Finding, Outcome, Subject};
@@ -17,9 +18,9 @@ impl ResultContext {
     }
 
     /// Changes the outcome to inconclusive if every workload that the check is about depends on an absent operator. A
-    /// check of a pod or a Service is about the workloads behind it.
+    /// check of a pod or a Service is about the workloads behind it. A defect of the workload itself stays a failure.
     pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
-        let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed);
+        let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed) && !has_defect(&result);
         if !is_judged || self.release.system.absent_operators.is_empty() {
             return result;
         }

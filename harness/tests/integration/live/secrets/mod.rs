@@ -49,6 +49,11 @@ fn an_absent_operator_explains_no_failure_of_another_workload() {
     assert_says(&ended, 1, &["mailer does not start"]);
 }
 
+fn an_absent_operator_does_not_excuse_a_broken_dependent() {
+    let script = "nc -z stock-rw 5432 || true; echo ImportError: no name cart; false";
+    assert_says(&smoke(&[DATABASE, &pod("web", script)].concat()), 1, &["web does not start", "ImportError"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         lint_names_encrypted_objects_and_finds_nothing_in_their_ciphertext,
@@ -60,5 +65,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_dependent_of_an_absent_operator_is_inconclusive_whether_it_starts_or_not,
         #[slow]
         an_absent_operator_explains_no_failure_of_another_workload,
+        #[slow]
+        an_absent_operator_does_not_excuse_a_broken_dependent,
     ]
 }

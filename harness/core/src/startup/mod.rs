@@ -1,4 +1,8 @@
 //! Describes why a workload does not start, and builds the messages and hints that report it.
+//!
+//! - [`symptoms`]: what the log and the probes of a failed container show about the cause
+
+pub mod symptoms;
 
 use crate::check::Check;
 use crate::checks::kinds::JOB_ENDS;
@@ -64,6 +68,13 @@ pub enum StartupCause {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         exit_code: Option<i32>,
     },
+    /// The kubelet restarts the container, because its `liveness` or `startup` probe fails.
+    KilledByProbe {
+        restarts: i32,
+        probe: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        answer: Option<String>,
+    },
     /// An object that the pod refers to does not exist.
     MissingObject {
         object: String,
@@ -116,18 +127,6 @@ impl StartupCause {
     pub fn has_invalid_image_name(&self) -> bool {
         matches!(self, Self::Image { reason, .. } if reason == "InvalidImageName")
     }
-}
-
-/// The log lines that say why a program has exited: its last error with what follows it, or else its last line. Earlier
-/// errors are ignored, since the program may have continued after them.
-pub fn exit_reason(lines: &[String]) -> &[String] {
-    const ERRORS: [&str; 5] = ["error", "fatal", "panic", "invalid option", "unrecognized option"];
-    let is_error = |line: &String| {
-        let line = line.to_lowercase();
-        ERRORS.iter().any(|words| line.contains(words)) && !line.contains("warn")
-    };
-    let first = lines.iter().rposition(is_error).or_else(|| lines.iter().rposition(|line| !line.trim().is_empty()));
-    &lines[first.unwrap_or_default()..]
 }
 
 /// A delay that affected a pod because the cluster simulates the delays of real clusters.
@@ -235,6 +234,11 @@ fn cause(cause: &StartupCause) -> String {
             let code = exit_code.map_or(String::new(), |code| format!(", exit code {code}"));
             format!("its container crashes ({}{code})", plural(usize::try_from(*restarts).unwrap_or(0), "restart"))
         }
+        StartupCause::KilledByProbe { restarts, probe, answer } => {
+            let restarts = plural(usize::try_from(*restarts).unwrap_or(0), "restart");
+            let answer = answer.as_ref().map_or(String::new(), |answer| format!(": {answer}"));
+            format!("its {probe} probe kills its container ({restarts}){answer}")
+        }
         StartupCause::MissingObject { object } => format!("{object} does not exist"),
         StartupCause::Image { image, message, .. } => format!("the image {image} is not available: {message}"),
         StartupCause::ContainerNotCreated { message } => format!("its container cannot be created: {message}"),
@@ -301,20 +305,6 @@ mod tests {
             detail(&pod, &container, &missing, &log[..1]),
             "web-0/main: ConfigMap settings does not exist\nstarting"
         );
-    }
-
-    #[test]
-    fn the_reason_for_an_exit_is_the_last_error_or_else_the_last_line() {
-        for (log, expected) in [
-            ("error: retrying\nFATAL: no table\nLINE 1", "FATAL: no table\nLINE 1"),
-            ("WARNING: error in a setting\nbad directive", "bad directive"),
-            ("starting\ntar: invalid option -- q\nusage: tar", "tar: invalid option -- q\nusage: tar"),
-            ("starting\nstopped\n ", "stopped\n "),
-            ("", ""),
-        ] {
-            let lines = Vec::from_iter(log.lines().map(str::to_owned));
-            assert_eq!(exit_reason(&lines).join("\n"), expected, "{log}");
-        }
     }
 
     #[test]
