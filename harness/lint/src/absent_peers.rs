@@ -6,7 +6,7 @@ use super::selectors::{is_misspelt, nearly_selects};
 use super::{Lint, Pods, Problem};
 use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::findings;
-use gauntlet_core::manifests::{Manifest, is_tcp, list, target_port};
+use gauntlet_core::manifests::{Manifest, entries, is_tcp, list, target_port};
 use serde_json::{Value, json};
 
 findings! {
@@ -96,8 +96,8 @@ fn is_absent_peer(lint: &Lint<'_, '_>, policy_namespace: &str, peer: &Value) -> 
         namespace_selector["matchLabels"][NAMESPACE_NAME_LABEL].as_str()
     };
     let Some(namespace) = namespace else { return false };
-    if lint.pods.iter().all(|pods| pods.namespace != namespace) {
-        return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
+    if !lint.pods.has_namespace(namespace) {
+        return lint.pods.namespaces().any(|known| is_misspelt(namespace, known));
     }
     // An opt-in label such as `db-client: "true"` is meant for clients that are deployed later.
     let is_opt_in_label =
@@ -114,7 +114,8 @@ fn is_absent_peer(lint: &Lint<'_, '_>, policy_namespace: &str, peer: &Value) -> 
 }
 
 fn has_typing_error(lint: &Lint<'_, '_>, peer: &Value) -> bool {
-    lint.pods.iter().any(|pods| nearly_selects(&peer["podSelector"], &pods.labels))
+    entries(&peer["podSelector"]["matchLabels"]).any(|(key, value)| lint.pods.has_label_like(key, value))
+        && lint.pods.iter().any(|pods| nearly_selects(&peer["podSelector"], &pods.labels))
 }
 
 fn describe_peer(peer: &Value) -> String {

@@ -40,9 +40,8 @@ impl<'a> Lint<'a, '_> {
         if let Some(finding) = unknown_target(&spec) {
             return vec![(REFERS, Problem::new(kind, finding))];
         }
-        let mut workloads = self.manifests.workloads.iter();
-        let workload =
-            workloads.find(|workload| (workload.kind, workload.namespace, workload.name) == (kind, namespace, name));
+        let workload = self.named(namespace, name).into_iter().find(|workload| workload.kind == kind);
+        let workload = workload.filter(|workload| !workload.labels().is_empty());
         let Some(workload) = workload else {
             let is_missing = !self.manifests.has(kind, namespace, name);
             let missing =
@@ -52,7 +51,7 @@ impl<'a> Lint<'a, '_> {
         let mut found: Vec<(BuiltInCheck, Problem)> =
             self.conflicting_autoscaler(scaler, workload).into_iter().collect();
         // A LimitRange may fill in the requests and limits that containers leave out, so skip the checks of those.
-        if self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace) {
+        if self.manifests.in_namespace("LimitRange", namespace).next().is_some() {
             return found;
         }
         found.extend(without_requests(workload, &spec).into_iter().map(|problem| (REFERS, problem)));
@@ -86,11 +85,8 @@ impl<'a> Lint<'a, '_> {
     /// Reports a conflict if an earlier autoscaler in the manifests scales the same workload. The later autoscaler gets
     /// the finding, because KEDA also rejects the later of a ScaledObject and another autoscaler.
     fn conflicting_autoscaler(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
-        let mut earlier_manifests =
-            self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
-        let is_rival = |other: &&Manifest| {
-            workload.is_scaled_by(other) && !takes_over(scaler, other) && !takes_over(other, scaler)
-        };
+        let mut earlier_manifests = self.manifests.scalers(workload).take_while(|other| !std::ptr::eq(*other, scaler));
+        let is_rival = |other: &&Manifest| !takes_over(scaler, other) && !takes_over(other, scaler);
         let other = earlier_manifests.find(is_rival)?;
         let other = format!("{} {}", other.kind(), other.name());
         let workload = workload.name.to_owned();

@@ -48,8 +48,7 @@ impl<'a> Lint<'a, '_> {
     fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
         let mentions_port = |workload: &&Workload<'a>| {
             let needs = workload.needs();
-            let mut maps =
-                self.manifests.by_kind("ConfigMap").filter(|map| needs.iter().any(|need| need.name == map.name()));
+            let mut maps = needs.iter().flat_map(|need| self.manifests.named("ConfigMap", need.name));
             mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
         };
         let workload = selected.first().filter(|_| !selected.iter().any(mentions_port))?;

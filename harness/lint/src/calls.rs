@@ -4,29 +4,61 @@
 
 use super::causes::Cause;
 use super::creators::Wanted;
+use super::pods::SET_BY_CONTROLLERS;
 use super::startup::LOOKUP;
-use super::{Creator, Lint, LintFinding, Problem, SET_BY_CONTROLLERS};
+use super::{Creator, Lint, LintFinding, Problem};
 use gauntlet_core::built_in_check::{ANSWERS, REFERS};
-use gauntlet_core::connections::declared::{self, CallBlocked, NoPodName, NoService, NoServicePort};
-use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::connections::declared::{CallBlocked, Calls, NoPodName, NoService, NoServicePort};
+use gauntlet_core::connections::policies::End;
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::stores::{is_store, program};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::matrix::{ConnectionEnd, Effect};
 use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// What makes it uncertain whether NetworkPolicies deny a call.
+pub(super) struct Doubts<'a> {
+    /// Whether a network plugin's own kind of policy is among the manifests.
+    has_other_policies: bool,
+    /// The namespaces with a policy that [tells the pods of one workload apart](tells_pods_apart).
+    pub by_pod: BTreeSet<&'a str>,
+    /// The namespaces with a rule that selects namespaces for something other than DNS.
+    by_namespace: BTreeSet<&'a str>,
+}
+
+impl<'a> Doubts<'a> {
+    pub fn new(manifests: &Manifests<'a>) -> Self {
+        let policies = || manifests.by_kind("NetworkPolicy");
+        let selects_namespaces = |policy: &&Manifest| {
+            let spec = &policy.object["spec"];
+            let rules = list(spec, "ingress").chain(list(spec, "egress")).filter(|rule| !may_be_for_dns(rule));
+            let mut peers = rules.flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
+            peers.any(|peer| !peer["namespaceSelector"].is_null())
+        };
+        let kinds = manifests.kinds().filter(|kind| kind.ends_with("NetworkPolicy"));
+        let mut all_policies = kinds.flat_map(|kind| manifests.by_kind(kind));
+        Self {
+            has_other_policies: all_policies.any(|policy| policy.group() != "networking.k8s.io"),
+            by_pod: policies().filter(|policy| tells_pods_apart(policy)).map(Manifest::namespace).collect(),
+            by_namespace: policies().filter(selects_namespaces).map(Manifest::namespace).collect(),
+        }
+    }
+}
 
 impl<'a> Lint<'a, '_> {
     /// Findings for the calls of all workloads that lead nowhere or are blocked.
     pub(super) fn calls(&self) -> Vec<LintFinding<'a>> {
-        let graph = declared::graph(self.manifests);
+        let calls = Calls::new(self.manifests);
+        let graph = calls.graph();
         let mut found = Vec::new();
         for caller in &self.workloads {
             let peer = Peer::from_manifest(caller.manifest);
-            let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
-            let startup_edges = self.failing_at_start(caller);
+            let edges: Vec<&Edge> = graph.edges_from(&peer).iter().collect();
+            let startup_edges = self.failing_at_start(&calls, caller);
             let is_not_needed_at_start =
                 |edge: &&&Edge| !startup_edges.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
             for edge in &startup_edges {
@@ -51,21 +83,21 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// The calls and lookups that a pod needs to start, and that reach no pod.
-    fn failing_at_start(&self, caller: &Workload<'a>) -> Vec<Edge> {
+    fn failing_at_start(&self, calls: &Calls<'a, '_>, caller: &Workload<'a>) -> Vec<Edge> {
         let mut found = Vec::new();
         let mut needs_dns = false;
         let has_wait_finding = !self.waits(caller).is_empty();
         let is_unreported_failure =
             |finding: &Finding| finding.is::<CallBlocked>() || (finding.is::<NoServicePort>() && !has_wait_finding);
         for call in self.calls_at_start(caller) {
-            let edges = declared::edges(self.manifests, caller, &call);
+            let edges = calls.edges(caller, &call);
             needs_dns |= !edges.is_empty();
             if call.port != Some(LOOKUP) && edges.iter().all(|edge| edge.obstacles.iter().any(is_unreported_failure)) {
                 found.extend(edges);
             }
         }
         if needs_dns {
-            found.extend(declared::blocked_dns(self.manifests, caller));
+            found.extend(calls.blocked_dns(caller));
         }
         found
     }
@@ -110,13 +142,12 @@ impl<'a> Lint<'a, '_> {
     /// The cause of a blocked call: the callee's ingress rules if they deny it, and otherwise the caller's egress
     /// rules. If the caller's policies have no egress rule at all, every call that they block shares one cause.
     pub(super) fn denied(&self, caller: &Workload<'a>, to: &Peer, port: Option<u16>, rules: String) -> Cause {
-        let policies = Policies::from_objects(self.manifests.all.iter().map(|manifest| &manifest.object));
         let refuses = |callee: &Workload<'a>| {
             let ends = [caller, callee].map(End::from_workload);
-            let effects = policies.explain(&ends[0], &ends[1], port.unwrap_or_default(), Protocol::Tcp);
+            let effects = self.policies.explain(&ends[0], &ends[1], port.unwrap_or_default(), Protocol::Tcp);
             effects.iter().any(|effect| effect.end == ConnectionEnd::Destination && effect.effect == Effect::Denied)
         };
-        if self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == *to).any(refuses) {
+        if self.named(&to.namespace, &to.name).into_iter().filter(|workload| workload.kind == to.kind).any(refuses) {
             return Cause::Ingress { workload: to.name.clone(), port: port.map(u64::from) };
         }
         let has_rules = !self.egress_rules(caller).is_empty();
@@ -136,7 +167,8 @@ impl<'a> Lint<'a, '_> {
 
     /// Whether the blocked call goes from one member of a store to another, addressed by pod name (`db-0.db`).
     fn is_among_members(&self, caller: &Workload<'a>, edge: &Edge, obstacle: &Finding) -> bool {
-        let callee = self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.to);
+        let callee =
+            self.named(&edge.to.namespace, &edge.to.name).into_iter().filter(|workload| workload.kind == edge.to.kind);
         let mut servers = callee.flat_map(Workload::containers).filter(|container| is_store(container));
         obstacle.read().is_some_and(|blocked: CallBlocked| blocked.call.starts_with(&format!("{}-0.", edge.to.name)))
             && servers
@@ -144,10 +176,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     fn egress_rules(&self, caller: &Workload<'a>) -> Vec<&'a Value> {
-        let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
-        let selecting_specs =
-            policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
-        selecting_specs.flat_map(|spec| list(spec, "egress")).collect()
+        self.manifests.policies(caller).into_iter().flat_map(|policy| list(&policy.object["spec"], "egress")).collect()
     }
 
     /// Whether an egress rule of the caller selects another workload's pods. The caller then needs DNS to find their
@@ -164,35 +193,27 @@ impl<'a> Lint<'a, '_> {
     /// Whether a denial holds on every cluster, in every namespace and for every pod of the workload.
     pub(super) fn is_denial_certain(&self, caller: &Workload<'a>, to: &Peer) -> bool {
         let namespaces = [caller.namespace, to.namespace.as_str()];
-        let policies =
-            || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
+        let is_among = |doubtful: &BTreeSet<&str>| namespaces.iter().any(|namespace| doubtful.contains(namespace));
         let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
         // The denial is uncertain if something may create another policy. A role that merely permits this is ignored,
         // since most deployment tools have that permission.
-        if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
+        if is_among(&self.doubts.by_pod) || !matches!(creator, None | Some(Creator::Role { .. })) {
             return false;
         }
         if *to == Peer::dns() {
             return !self.egress_rules(caller).into_iter().any(may_be_for_dns);
         }
-        let specs = policies().map(|policy| &policy.object["spec"]);
-        let rules = specs.flat_map(|spec| list(spec, "ingress").chain(list(spec, "egress")));
-        let mut peers =
-            rules.filter(|rule| !may_be_for_dns(rule)).flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
-        caller.manifest.stated_namespace().is_some() || peers.all(|peer| peer["namespaceSelector"].is_null())
+        caller.manifest.stated_namespace().is_some() || !is_among(&self.doubts.by_namespace)
     }
 
     /// Whether the manifests have a network plugin's own kind of policy, which may allow more traffic.
     pub(super) fn has_other_policies(&self) -> bool {
-        self.manifests
-            .all
-            .iter()
-            .any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io")
+        self.doubts.has_other_policies
     }
 }
 
 /// Whether a policy selects by labels that differ among the pods of a StatefulSet, such as the pod's name or index.
-pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
+fn tells_pods_apart(policy: &Manifest) -> bool {
     let text = policy.object["spec"].to_string();
     SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))
 }

@@ -2,12 +2,13 @@
 
 use super::LintFinding;
 use gauntlet_core::words;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most objects that a message lists.
 const MAX_LISTED_OBJECTS: usize = 6;
 
 /// What several problems within one namespace may have in common.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cause {
     /// This object, port or key does not exist, or no pods have these labels.
     Missing(String),
@@ -23,14 +24,21 @@ pub fn one_per_cause(findings: Vec<LintFinding<'_>>) -> Vec<LintFinding<'_>> {
     let mut numbered: Vec<(usize, LintFinding<'_>)> = findings.into_iter().enumerate().collect();
     numbered.sort_by_key(|(_, finding)| finding.problem.is_warning);
     let mut kept: Vec<(usize, LintFinding<'_>, Vec<String>)> = Vec::new();
+    // The positions in `kept` of the findings that may explain one another.
+    let mut related: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    let mut listed = BTreeSet::new();
     for (at, finding) in numbered {
-        let Some((_, first, others)) = kept.iter_mut().find(|(_, first, _)| explains(first, &finding)) else {
+        let LintFinding { manifest, problem, .. } = &finding;
+        let object = format!("{} {}", manifest.kind(), manifest.name());
+        let subject = problem.cause.clone().ok_or_else(|| object.clone());
+        let candidates = related.entry((manifest.namespace(), subject)).or_default();
+        let Some(first) = candidates.iter().copied().find(|first| explains(&kept[*first].1, &finding)) else {
+            candidates.push(kept.len());
             kept.push((at, finding, vec![]));
             continue;
         };
-        let object = format!("{} {}", finding.manifest.kind(), finding.manifest.name());
-        if !std::ptr::eq(first.manifest, finding.manifest) && !others.contains(&object) {
-            others.push(object);
+        if !std::ptr::eq(kept[first].1.manifest, finding.manifest) && listed.insert((first, object.clone())) {
+            kept[first].2.push(object);
         }
     }
     kept.sort_by_key(|(at, ..)| *at);

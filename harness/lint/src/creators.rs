@@ -4,10 +4,10 @@
 use super::{Lint, has_any, rules_for, siblings};
 use gauntlet_core::manifests::autoscaler::KEDA;
 use gauntlet_core::manifests::nested;
-use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::{Manifest, custom, is_of_kubernetes, list};
+use gauntlet_core::manifests::{Manifest, Manifests, custom, list};
 use serde::Serialize;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Something that may supply an object that the manifests refer to but lack.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -115,6 +115,17 @@ fn has(value: &Value, text: &str) -> bool {
     nested(value).any(|part| *part == *text)
 }
 
+/// The RoleBindings, then the ClusterRoleBindings, whose role may allow to create something.
+pub(super) fn creating_bindings<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
+    let roles = manifests.by_kind("Role").chain(manifests.by_kind("ClusterRole"));
+    let creates = |role: &&Manifest| list(&role.object, "rules").any(|rule| has_any(rule, "verbs", &["*", "create"]));
+    let names: BTreeSet<&str> = roles.filter(creates).map(Manifest::name).collect();
+    let bindings = manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding"));
+    bindings
+        .filter(|binding| binding.object["roleRef"]["name"].as_str().is_some_and(|name| names.contains(name)))
+        .collect()
+}
+
 impl<'a> Lint<'a, '_> {
     /// The first thing that may supply the object.
     pub(super) fn creator(&self, wanted: Wanted<'_>) -> Option<Creator> {
@@ -125,13 +136,9 @@ impl<'a> Lint<'a, '_> {
         if let Some(application) = self.unread_supplier(wanted.namespace, &wanted.names) {
             return Some(Creator::Unread { application: application.to_owned() });
         }
-        let is_operated =
-            |manifest: &&Manifest| !is_of_kubernetes(manifest.group()) && !siblings::is_followed(manifest);
-        let operated = match self.unread {
-            Some(_) => self.manifests.all.iter().copied().filter(is_operated).collect(),
-            None => self.without_operator.clone(),
-        };
-        if let Some(custom) = operated.iter().find(|custom| wanted.may_come_from(custom)) {
+        let resources = if self.unread.is_some() { &self.custom } else { &self.without_operator };
+        let mut operated = resources.iter().filter(|custom| self.unread.is_none() || !siblings::is_followed(custom));
+        if let Some(custom) = operated.find(|custom| wanted.may_come_from(custom)) {
             return Some(Creator::Operator { resource: kind_and_name(custom) });
         }
         let role = self.roles_in(wanted.namespace).into_iter().find(|role| wanted.is_allowed_by(role))?;
@@ -155,9 +162,9 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn is_unused(&self, account: &Value) -> bool {
         let name = account["name"].as_str().unwrap_or_default();
         name != "default"
-            && self.manifests.by_kind("ServiceAccount").any(|account| account.name() == name)
-            && !self.pods.iter().any(|pods| service_account(pods.spec) == name)
-            && !self.manifests.undefined().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
+            && self.manifests.named("ServiceAccount", name).next().is_some()
+            && !self.pods.accounts.contains(name)
+            && !self.undefined.iter().any(|custom| custom.name() == name || has(&custom.object["spec"], name))
     }
 
     /// The roles that service accounts have in a namespace.
@@ -166,18 +173,19 @@ impl<'a> Lint<'a, '_> {
             (subject["kind"] == "ServiceAccount" && !self.is_unused(subject))
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
-        let role_bindings = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
+        let of_kind =
+            |kind: &'static str| self.creating_bindings.iter().copied().filter(move |binding| binding.kind() == kind);
+        let role_bindings = of_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
         // When a whole cluster is linted, there is always some controller that may create anything. So a
         // ClusterRoleBinding then counts only if one of its subjects is in this namespace.
         let is_relevant = |binding: &&Manifest| {
             self.unread.is_none() || list(&binding.object, "subjects").any(|subject| subject["namespace"] == namespace)
         };
-        let bindings = role_bindings.chain(self.manifests.by_kind("ClusterRoleBinding").filter(is_relevant));
+        let bindings = role_bindings.chain(of_kind("ClusterRoleBinding").filter(is_relevant));
         let role = |binding: &Manifest| {
             let role_ref = &binding.object["roleRef"];
             let is_visible = |role: &Manifest| role.kind() == "ClusterRole" || role.namespace() == namespace;
-            let mut of_kind = self.manifests.by_kind(role_ref["kind"].as_str()?);
-            of_kind.find(|role| role_ref["name"] == role.name() && is_visible(role))
+            self.manifests.named(role_ref["kind"].as_str()?, role_ref["name"].as_str()?).find(|role| is_visible(role))
         };
         bindings.filter(|binding| list(&binding.object, "subjects").any(is_used_account)).filter_map(role).collect()
     }

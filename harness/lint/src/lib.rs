@@ -25,6 +25,7 @@ mod next_release;
 mod nginx;
 mod ownership;
 mod pdbs;
+mod pods;
 mod policies;
 mod ports;
 mod quotas;
@@ -58,21 +59,23 @@ pub use servers::{FormerDirectory, Needs, NeedsOf, Siblings};
 pub use siblings::Unread;
 
 use causes::Cause;
+use clients::Clients;
 use creators::{Wanted, supplies};
 use gauntlet_core::admission::{Answers, WITHOUT_NAME};
 use gauntlet_core::built_in_check::{ACCEPTED, BuiltInCheck};
 use gauntlet_core::connections::declared;
+use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::finding::Finding;
-use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::secret_source::{self, SecretSource};
-use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, absent, entries, list};
+use gauntlet_core::manifests::{Manifest, Manifests, absent, grouped, is_of_kubernetes, list};
 use gauntlet_core::{Error, findings};
+use pods::{AllPods, Pods};
 use serde::Serialize;
 use serde_json::Value;
 use servers::Server;
-use std::collections::BTreeMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// All rules, in the order of their findings: first those of each workload, then those of other objects.
 fn rules<'a, 'm>() -> Vec<Rule<'a, 'm>> {
@@ -212,10 +215,6 @@ impl Problem {
     }
 }
 
-/// Prefixes of the label keys that controllers add to their pods.
-const SET_BY_CONTROLLERS: [&str; 5] =
-    ["statefulset.kubernetes.io/", "apps.kubernetes.io/", "batch.kubernetes.io/", "job-name", "controller-uid"];
-
 /// The index and error message of each object that an API server rejects. An error if no API server was available.
 pub type Refusals = Result<Vec<(usize, String)>, Error>;
 
@@ -306,7 +305,8 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
     }
     all.extend(lint.calls());
     for finding in all.iter_mut().filter(|finding| finding.breaks != ACCEPTED) {
-        let mut idle = lint.workloads.iter().filter(|workload| is_idle(workload));
+        let namesakes = lint.named(finding.manifest.namespace(), finding.manifest.name());
+        let mut idle = namesakes.into_iter().filter(|workload| is_idle(workload));
         finding.problem.is_warning |= idle.any(|workload| std::ptr::eq(workload.manifest, finding.manifest));
     }
     all
@@ -365,28 +365,10 @@ enum Rule<'a, 'm> {
     Objects(&'static str, fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(BuiltInCheck, Problem)>),
 }
 
-/// The pods of one object in the manifests: a pod template, or a bare pod.
-struct Pods<'a> {
-    manifest: &'a Manifest,
-    namespace: &'a str,
-    labels: BTreeMap<&'a str, &'a str>,
-    spec: &'a Value,
-}
-
-/// The pods of every object that is a pod or has a pod template.
-fn pods<'a>(manifests: &Manifests<'a>) -> Vec<Pods<'a>> {
-    let template_pods = |manifest: &&'a Manifest| {
-        let template = Place::find(&manifest.object, &Place::ALL)?.template(&manifest.object);
-        let labels = entries(&template["metadata"]["labels"]);
-        Some(Pods { manifest, namespace: manifest.namespace(), labels: labels.collect(), spec: &template["spec"] })
-    };
-    manifests.all.iter().filter_map(template_pods).collect()
-}
-
 /// The context that every rule gets in addition to the object that it checks.
 struct Lint<'a, 'm> {
     manifests: &'m Manifests<'a>,
-    pods: Vec<Pods<'a>>,
+    pods: AllPods<'a>,
     /// All workloads, including those whose pods have no labels.
     workloads: Vec<Workload<'a>>,
     servers: Vec<Server<'m>>,
@@ -395,22 +377,55 @@ struct Lint<'a, 'm> {
     secret_sources: Vec<SecretSource<'a>>,
     /// The custom resources whose operator is absent.
     without_operator: Vec<&'a Manifest>,
+    /// All custom resources, and those of them whose kind the manifests do not define.
+    custom: Vec<&'a Manifest>,
+    undefined: Vec<&'a Manifest>,
+    /// The positions in `workloads` by namespace and name.
+    by_name: BTreeMap<(&'a str, &'a str), Vec<usize>>,
+    policies: Policies,
+    doubts: calls::Doubts<'a>,
+    /// The RoleBindings, then the ClusterRoleBindings, whose role may allow to create something.
+    creating_bindings: Vec<&'a Manifest>,
+    /// The Ingresses by each host and path that they route.
+    routes: BTreeMap<(&'a str, &'a str), Vec<&'a Manifest>>,
+    /// The namespaces and names of the NetworkPolicies that have an error. Only some findings need this and `clients`.
+    faulty_policies: OnceCell<BTreeSet<(String, String)>>,
+    clients: OnceCell<Clients>,
 }
 
 impl<'a, 'm> Lint<'a, 'm> {
     fn new(manifests: &'m Manifests<'a>) -> Self {
+        let workloads = declared::workloads(manifests).into_iter();
+        let workloads: Vec<Workload<'a>> =
+            workloads.map(|workload| workload.scaled_by(manifests.scalers(&workload))).collect();
+        let routes = manifests
+            .by_kind("Ingress")
+            .flat_map(|ingress| nginx::routes(ingress).into_iter().map(move |route| (route, ingress)));
         Self {
             manifests,
-            pods: pods(manifests),
-            workloads: declared::workloads(manifests)
-                .into_iter()
-                .map(|workload| workload.scaled_by(manifests.all.iter().copied()))
-                .collect(),
+            pods: AllPods::new(manifests),
+            by_name: grouped(
+                workloads.iter().enumerate().map(|(at, workload)| ((workload.namespace, workload.name), at)),
+            ),
+            workloads,
             servers: vec![],
             unread: None,
             secret_sources: secret_source::sources(manifests),
             without_operator: absent::resources(manifests),
+            custom: manifests.all.iter().copied().filter(|manifest| !is_of_kubernetes(manifest.group())).collect(),
+            undefined: manifests.undefined().collect(),
+            policies: Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object)),
+            doubts: calls::Doubts::new(manifests),
+            creating_bindings: creators::creating_bindings(manifests),
+            routes: grouped(routes),
+            faulty_policies: OnceCell::new(),
+            clients: OnceCell::new(),
         }
+    }
+
+    /// The workloads of this namespace and name, of any kind.
+    fn named(&self, namespace: &str, name: &str) -> Vec<&Workload<'a>> {
+        self.by_name.get(&(namespace, name)).into_iter().flatten().map(|at| &self.workloads[*at]).collect()
     }
 
     /// The workloads that are not switched off.
@@ -421,7 +436,7 @@ impl<'a, 'm> Lint<'a, 'm> {
     /// The problem for a reference of `from` to an object that its namespace lacks. If `from` states no namespace, the
     /// message names the namespace in which such an object does exist, if any.
     fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
-        let mut of_that_name = self.manifests.by_kind(kind).filter(|manifest| manifest.name() == name);
+        let mut of_that_name = self.manifests.named(kind, name);
         let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());
         let problem = missing_object(reference, format!("{kind} {name}"), namespace);
         problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))
@@ -436,12 +451,7 @@ impl<'a, 'm> Lint<'a, 'm> {
 
     /// Pods that a selector matches. Labels that only controllers set are ignored.
     fn selected(&self, namespace: &str, selector: &Value) -> Vec<&Pods<'a>> {
-        let mut selector = selector.clone();
-        if let Some(labels) = selector["matchLabels"].as_object_mut() {
-            labels.retain(|key, _| !SET_BY_CONTROLLERS.iter().any(|prefix| key.starts_with(prefix)));
-        }
-        let selector = &selector;
-        self.pods.iter().filter(|pods| pods.namespace == namespace && selects(selector, &pods.labels)).collect()
+        self.pods.selected(namespace, selector)
     }
 }
 

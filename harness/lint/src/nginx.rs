@@ -91,7 +91,7 @@ pub fn duplicate_paths(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
 }
 
 /// Hosts and paths.
-fn routes(ingress: &Manifest) -> BTreeSet<(&str, &str)> {
+pub fn routes(ingress: &Manifest) -> BTreeSet<(&str, &str)> {
     let rules = list(&ingress.object["spec"], "rules");
     let routes = rules.flat_map(|rule| {
         let host = rule["host"].as_str().unwrap_or("*");

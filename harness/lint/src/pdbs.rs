@@ -56,8 +56,9 @@ impl<'a> Lint<'a, '_> {
             found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: min_replicas })));
         }
         found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
-        let others = self.manifests.by_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, pdb));
-        let others = others.filter(|other| other.namespace() == namespace);
+        let labels: Vec<_> = workloads.iter().map(|workload| workload.labels()).collect();
+        let sharing = self.manifests.selecting("PodDisruptionBudget", namespace, &labels).into_iter();
+        let others = sharing.take_while(|other| !std::ptr::eq(*other, pdb));
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
             if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|workload| !is_evicted(workload))

@@ -8,9 +8,9 @@ use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::pod_template::service_account;
 use gauntlet_core::manifests::selector::{selects, service_selects};
-use gauntlet_core::manifests::{Manifest, list, protocol, replacement, target_port};
+use gauntlet_core::manifests::{Manifest, list, protocol, target_port};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
     pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
@@ -65,34 +65,27 @@ impl<'a> Lint<'a, '_> {
 
     /// The ports of the Services in front of these pods.
     pub(super) fn service_ports(&self, pods: &Pods<'a>) -> Vec<&'a Value> {
-        let services = self.manifests.by_kind("Service").filter(|service| service.namespace() == pods.namespace);
-        let selecting_specs = services
-            .map(|service| &service.object["spec"])
-            .filter(|spec| service_selects(&spec["selector"], &pods.labels));
-        selecting_specs.flat_map(|spec| list(spec, "ports")).collect()
+        let services = self.manifests.selecting("Service", pods.namespace, [&pods.labels]);
+        services.into_iter().flat_map(|service| list(&service.object["spec"], "ports")).collect()
     }
 
     /// Reports ingress rules that allow a Service's `port`, such as 80, instead of its `targetPort`, such as 3000.
     fn ports_of_services(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let rules = list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
-        let is_declared = |port: u64| {
-            let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
-            containers
-                .flat_map(|container| list(container, "ports"))
-                .any(|container_port| container_port["containerPort"] == port)
-        };
-        let services = self.manifests.by_kind("Service").filter(|service| service.namespace() == policy.namespace());
-        let services = services.filter(|service| {
-            let selector = json!({"matchLabels": service.object["spec"]["selector"]});
-            selector["matchLabels"].is_object() && pods.iter().any(|pods| selects(&selector, &pods.labels))
-        });
-        let mistaken = services.flat_map(|service| {
+        if admitted.is_empty() {
+            return vec![];
+        }
+        let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
+        let declared = containers.flat_map(|container| list(container, "ports"));
+        let declared: BTreeSet<u64> = declared.filter_map(|port| port["containerPort"].as_u64()).collect();
+        let is_declared = |port: u64| declared.contains(&port);
+        let services = self.manifests.selecting("Service", policy.namespace(), pods.iter().map(|pods| &pods.labels));
+        let mistaken = services.into_iter().flat_map(|service| {
             list(&service.object["spec"], "ports").filter_map(|port| {
-                let service_port = port["port"].as_u64()?;
+                let service_port = port["port"].as_u64().filter(|port| admitted.contains(port))?;
                 let pod_port = pods.iter().find_map(|pods| pods.port(&port["targetPort"]))?;
-                let is_error =
-                    service_port != pod_port && admitted.contains(&service_port) && !is_declared(service_port);
+                let is_error = service_port != pod_port && !is_declared(service_port);
                 (is_error && is_declared(pod_port) && !admitted.contains(&pod_port)).then(|| {
                     let service = service.name().to_owned();
                     let about = format!("{service} {service_port}");
@@ -175,13 +168,8 @@ impl<'a> Lint<'a, '_> {
         };
         let is_blocked = |port: &&Value| pods.iter().all(|workload| self.blocks_port(workload, port));
         let blocked: Vec<&Value> = list(&service.object["spec"], "ports").filter(is_blocked).collect();
-        let policies =
-            self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == service.namespace());
-        let mut selecting_policies =
-            policies.filter(|policy| selects(&policy.object["spec"]["podSelector"], &first.labels));
-        if blocked.is_empty()
-            || selecting_policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain()))
-        {
+        let policies = self.manifests.selecting("NetworkPolicy", service.namespace(), [&first.labels]);
+        if blocked.is_empty() || policies.into_iter().any(|policy| self.has_error(policy)) {
             return vec![];
         }
         let cause = |port: &Value| first.closed_port(first.port(target_port(port)));
@@ -196,6 +184,19 @@ impl<'a> Lint<'a, '_> {
             Some((ANSWERS, problem.error_if(self.forwarder(service, Some(port)).is_some()).caused_by(cause(port))))
         };
         blocked.into_iter().filter_map(port_problem).collect()
+    }
+
+    /// Whether [`Self::policy`] finds an error in a NetworkPolicy.
+    fn has_error(&self, policy: &Manifest) -> bool {
+        let id = |policy: &Manifest| (policy.namespace().to_owned(), policy.name().to_owned());
+        let faulty = self.faulty_policies.get_or_init(|| {
+            let policies = self.manifests.by_kind("NetworkPolicy");
+            policies
+                .filter(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain()))
+                .map(id)
+                .collect()
+        });
+        faulty.contains(&id(policy))
     }
 
     /// Reports a Service that is unreachable because policies allow ingress to its pods only on ports other than its
@@ -265,7 +266,7 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
         // Pods that stand in for an external host never count as isolated, since no policy would apply to the real
         // host.
-        let mut replacements = replacement::services(self.manifests).into_iter();
+        let mut replacements = self.manifests.replacements().iter();
         if replacements.any(|replacement| {
             replacement.namespace() == pods.namespace
                 && service_selects(&replacement.object["spec"]["selector"], &pods.labels)
@@ -274,14 +275,9 @@ impl<'a> Lint<'a, '_> {
         }
         let isolates_pods = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
-            let is_of_ingress = spec["policyTypes"]
-                .as_array()
-                .is_none_or(|types| types.iter().any(|policy_type| policy_type == "Ingress"));
-            let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
-            is_of_ingress && selected().iter().any(|workload| std::ptr::eq(*workload, pods))
+            spec["policyTypes"].as_array().is_none_or(|types| types.iter().any(|policy_type| policy_type == "Ingress"))
         };
-        let policies: Vec<&Manifest> = self.manifests.by_kind("NetworkPolicy").filter(isolates_pods).collect();
-        // Policies usually do not apply to `hostNetwork` pods.
+        let policies: Vec<&Manifest> = self.pods.policies(pods).into_iter().filter(isolates_pods).collect();
         let is_isolated = pods.spec["hostNetwork"] != true && !policies.is_empty();
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
     }
@@ -291,10 +287,9 @@ impl<'a> Lint<'a, '_> {
     /// permission to modify pods.
     pub(super) fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
         const SWITCHES: [&str; 4] = ["true", "false", "yes", "no"];
-        let pods_in_namespace = || self.pods.iter().filter(|pods| pods.namespace == namespace);
         let mut reduced_selector = selector.clone();
         if let Some(labels) = reduced_selector["matchLabels"].as_object_mut() {
-            let known = || pods_in_namespace().flat_map(|pods| pods.labels.keys().copied());
+            let known = || self.pods.keys(namespace);
             // Drop the labels that pods may set later: unknown keys, and known keys with a value such as `true`. Keep a
             // key that is one typo away from a known key, so that a misspelt selector still matches nothing.
             labels.retain(|key, value| match known().map(|known| strsim::damerau_levenshtein(known, key)).min() {
@@ -304,21 +299,18 @@ impl<'a> Lint<'a, '_> {
         }
         is_specific(&reduced_selector)
             && !self.selected(namespace, &reduced_selector).is_empty()
-            && pods_in_namespace().any(|pods| self.may_change_pods(pods))
+            && self.pods.in_namespace(namespace).any(|pods| self.may_change_pods(pods))
     }
 
     /// Whether the manifests give the ServiceAccount of these pods the permission to patch or update pods.
     fn may_change_pods(&self, pods: &Pods<'_>) -> bool {
         let account = service_account(pods.spec);
-        let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
+        let bindings = self.manifests.bindings_of(&[account]).into_iter();
         let is_account = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
         let account_bindings = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
         account_bindings.map(|binding| &binding.object["roleRef"]).any(|role_ref| {
-            let roles = self
-                .manifests
-                .all
-                .iter()
-                .filter(|role| role_ref["kind"] == role.kind() && role_ref["name"] == role.name());
+            let [kind, name] = ["kind", "name"].map(|key| role_ref[key].as_str().unwrap_or_default());
+            let roles = self.manifests.named(kind, name);
             let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
             let is_built_in = ["edit", "admin", "cluster-admin"].iter().any(|name| role_ref["name"] == *name);
             is_built_in || rules.any(|rule| super::has_any(rule, "apiGroups", &["*", ""]))
@@ -344,7 +336,7 @@ impl<'a> Lint<'a, '_> {
         const COMMON: &str = "app.kubernetes.io";
         const OPERATOR_LABELS: [&str; 5] =
             ["app.kubernetes.io/managed-by", "cluster-name", "spark-app-selector", "spark-role", "spilo-role"];
-        let known = || self.pods.iter().flat_map(|pods| pods.labels.keys());
+        let known = || self.pods.all_keys.iter();
         let is_foreign = |key: &str| match key.split_once('/') {
             _ if OPERATOR_LABELS.contains(&key) => !known().any(|known| *known == key),
             Some((COMMON, _)) | None => false,

@@ -51,9 +51,8 @@ impl<'a> Lint<'a, '_> {
 
     /// Returns the specs of the objects of `kind` whose selector, which is at `spec[key]`, matches the workload.
     fn selecting(&self, kind: &str, key: &str, workload: &Workload<'a>) -> Vec<&'a Value> {
-        let here = self.manifests.by_kind(kind).filter(|manifest| manifest.namespace() == workload.namespace);
-        let specs = here.map(|manifest| &manifest.object["spec"]);
-        specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
+        let selecting = self.manifests.selecting(kind, workload.namespace, [&workload.labels()]).into_iter();
+        selecting.map(|manifest| &manifest.object["spec"]).filter(|spec| spec[key].is_object()).collect()
     }
 
     /// Describes the harm of a PDB that selects no pods, by naming a replicated workload that has no PDB. Returns
@@ -128,5 +127,13 @@ pub(super) fn is_misspelt(name: &str, meant: &str) -> bool {
         let words = text.split(|letter: char| !letter.is_alphabetic());
         words.filter(|word| word.len() > 1).collect::<Vec<&str>>().join("-")
     };
-    strsim::osa_distance(name, meant) == 1 && words(name) != words(meant)
+    // One edit leaves all but two characters alike at the two ends. That is much cheaper to rule out than the distance.
+    let differs_in_one_place = || {
+        let start = name.bytes().zip(meant.bytes()).take_while(|(one, other)| one == other).count();
+        let end = name.bytes().rev().zip(meant.bytes().rev()).take_while(|(one, other)| one == other).count();
+        start + end + 2 >= name.len().max(meant.len())
+    };
+    let may_be_close =
+        (name.len().abs_diff(meant.len()) <= 1 && differs_in_one_place()) || !name.is_ascii() || !meant.is_ascii();
+    may_be_close && strsim::osa_distance(name, meant) == 1 && words(name) != words(meant)
 }

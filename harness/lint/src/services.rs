@@ -98,7 +98,8 @@ impl<'a> Lint<'a, '_> {
             Some(Problem::new(path["path"].as_str()?, finding))
         };
         let mut problems: Vec<Problem> = all.filter_map(refused).collect();
-        let others = self.manifests.by_kind("Ingress").take_while(|other| !std::ptr::eq(*other, ingress));
+        let same_routes = nginx::routes(ingress).into_iter().filter_map(|route| self.routes.get(&route));
+        let others = same_routes.flat_map(|all| all.iter().take_while(|other| !std::ptr::eq(**other, ingress)));
         problems.extend(others.flat_map(|other| nginx::duplicate_paths(ingress, other)));
         for backend in paths.chain([&spec["defaultBackend"]]).map(|backend| &backend["service"]) {
             // With the port name `use-annotation`, the AWS load balancer controller reads the backend from an

@@ -2,7 +2,7 @@
 //! could not read in full.
 
 use super::Lint;
-use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes, list};
+use gauntlet_core::manifests::{Manifest, Manifests, grouped, is_of_kubernetes, list};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -103,7 +103,7 @@ impl Lint<'_, '_> {
     /// The name of the [`Unread`] application that most likely has an object with one of these names or label values.
     pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
         // If no pods are known in the namespace, its routes and PDBs must be for an unread application.
-        let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
+        let required = if self.pods.has_namespace(namespace) { names } else { &[] };
         let possible = self
             .unread?
             .iter()
@@ -123,18 +123,17 @@ pub(super) fn is_followed(manifest: &Manifest) -> bool {
 pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();
+    let mut namespaces = grouped(workloads.iter().map(|workload| (workload.name, workload.namespace)));
     for (workload, why) in manifests.unusable.iter().cloned() {
-        let namespaces_with_name: Vec<&str> =
-            workloads.iter().filter(|other| other.name == workload.name).map(|other| other.namespace).collect();
-        match namespaces_with_name.is_empty()
-            || namespaces_with_name.contains(&workload.namespace)
-            || workload.labels().is_empty()
-        {
-            true => unusable.push((workload, why)),
-            false => workloads.push(workload),
+        match namespaces.get_mut(workload.name) {
+            Some(taken) if !taken.contains(&workload.namespace) && !workload.labels().is_empty() => {
+                taken.push(workload.namespace);
+                workloads.push(workload);
+            }
+            _ => unusable.push((workload, why)),
         }
     }
-    Manifests { all: manifests.all.clone(), nameless: manifests.nameless.clone(), workloads, unusable }
+    manifests.with_workloads(workloads, unusable)
 }
 
 #[cfg(test)]

@@ -73,8 +73,11 @@ impl<'a> Lint<'a, '_> {
         let is_used = |name: &str| {
             list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"]["claimName"] == name)
         };
-        let pvcs = self.manifests.by_kind("PersistentVolumeClaim");
-        let used = pvcs.filter(|pvc| pvc.namespace() == workload.namespace && is_used(pvc.name()));
+        if list(workload.spec(), "volumes").all(|volume| volume["persistentVolumeClaim"].is_null()) {
+            return vec![];
+        }
+        let used =
+            self.manifests.in_namespace("PersistentVolumeClaim", workload.namespace).filter(|pvc| is_used(pvc.name()));
         used.map(|pvc| (pvc.name(), &pvc.object["spec"])).collect()
     }
 

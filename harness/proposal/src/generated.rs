@@ -1,7 +1,6 @@
 //! Generates values for Secrets that the manifests use but do not define. The values must be valid for the programs
 //! that read them: a user name is short, a port is a number, and a certificate covers every host name of its pods.
 
-use gauntlet_core::connections::declared;
 use gauntlet_core::contract::prerequisites::SecretValue;
 use gauntlet_core::manifests::{Manifests, list};
 use serde_json::{Value, json};
@@ -45,7 +44,7 @@ pub fn setting(name: &str) -> String {
 /// Chooses a literal or a random value for a key of a Secret. The names of the environment variables that read the key,
 /// such as `DB_USER`, are considered before the key itself, because they usually say more about its purpose.
 pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
-    let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
+    let workloads = manifests.users_of_secret(namespace, secret).into_iter();
     let variables =
         workloads.flat_map(|workload| workload.all_containers()).flat_map(|container| list(container, "env"));
     let holds_key = |variable: &&Value| {
@@ -55,7 +54,7 @@ pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &
     let names: Vec<&str> =
         variables.filter(holds_key).filter_map(|variable| variable["name"].as_str()).chain([key]).collect();
     let host = |port: u16| {
-        let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
+        let mut services = manifests.in_namespace("Service", namespace);
         let found = services
             .find(|service| list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port));
         found.map_or("localhost", |service| service.name()).to_owned()
@@ -117,7 +116,7 @@ fn words(name: &str) -> Vec<String> {
 /// The DNS names for a certificate that any pod of the namespace may present: the names of the namespace's Services and
 /// pods, and `localhost`.
 pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String> {
-    let services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
+    let services = manifests.in_namespace("Service", namespace);
     let mut hosts: Vec<String> =
         services.flat_map(|service| [service.name().to_owned(), format!("*.{}", service.name())]).collect();
     let mut names = BTreeSet::from(["localhost".to_owned(), "127.0.0.1".to_owned()]);

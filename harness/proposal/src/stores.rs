@@ -137,8 +137,7 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
                 let service_port_number = ports
                     .find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"]
                     .as_u64()?;
-                let is_unique =
-                    manifests.by_kind("Service").filter(|other| other.name() == service.name()).count() == 1;
+                let is_unique = manifests.named("Service", service.name()).nth(1).is_none();
                 let url = format!("{scheme}://{}.{}.svc:{service_port_number}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };

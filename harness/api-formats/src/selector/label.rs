@@ -33,6 +33,16 @@ impl LabelSelector {
         Some(Self { requirements })
     }
 
+    /// Like [`Self::from_object`], but a missing selector counts as empty.
+    pub fn from_manifest(selector: &Value) -> Option<Self> {
+        if selector.is_object() { Self::from_object(Some(selector)) } else { Some(Self::default()) }
+    }
+
+    /// Parses a Service's `spec.selector`. `None` if it is empty, since it then matches nothing.
+    pub fn from_service(selector: &Value) -> Option<Self> {
+        Some(Self::from_map(selector)).filter(|parsed| !parsed.is_empty())
+    }
+
     /// Parses a plain map of labels, such as a Service's `spec.selector` or a pod's `nodeSelector`.
     pub fn from_map(map: &Value) -> Self {
         Self { requirements: equalities(map) }
@@ -46,6 +56,14 @@ impl LabelSelector {
 
     pub fn is_empty(&self) -> bool {
         self.requirements.is_empty()
+    }
+
+    /// Each label that must have one of some values.
+    pub(super) fn required(&self) -> impl Iterator<Item = (&str, &[String])> {
+        self.requirements.iter().filter_map(|requirement| match requirement {
+            Requirement::In(key, values) => Some((key.as_str(), values.as_slice())),
+            _ => None,
+        })
     }
 
     pub fn matches<S: Borrow<str> + Ord>(&self, labels: &BTreeMap<S, S>) -> bool {

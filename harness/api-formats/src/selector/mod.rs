@@ -1,9 +1,11 @@
 //! Label selectors, both as strings in API requests (`app=web`) and as objects in manifests (`matchLabels`).
 
+mod index;
 mod label;
 mod parser;
 mod requirement;
 
+pub use index::{LabelIndex, SelectorIndex};
 pub use label::LabelSelector;
 
 use serde::Serialize;
@@ -17,7 +19,7 @@ pub type Labels = BTreeMap<String, String>;
 /// Whether the label selector of a manifest matches these labels. A missing selector counts as empty, and matches all
 /// labels.
 pub fn selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
-    !selector.is_object() || LabelSelector::from_object(Some(selector)).is_some_and(|parsed| parsed.matches(labels))
+    LabelSelector::from_manifest(selector).is_some_and(|parsed| parsed.matches(labels))
 }
 
 /// As [`selects`], for a selector that is a Rust struct instead of JSON.
@@ -28,8 +30,7 @@ pub fn matches(selector: &impl Serialize, labels: &Labels) -> bool {
 /// Whether the selector of a Service matches these labels. Unlike an empty label selector, an empty selector of a
 /// Service matches nothing.
 pub fn service_selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
-    let selector = LabelSelector::from_map(selector);
-    !selector.is_empty() && selector.matches(labels)
+    LabelSelector::from_service(selector).is_some_and(|parsed| parsed.matches(labels))
 }
 
 /// Whether `labels` include all of `wanted`.

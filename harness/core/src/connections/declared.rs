@@ -9,11 +9,12 @@ use crate::contract::network::Protocol;
 use crate::finding::Finding;
 use crate::findings;
 use crate::manifests::pod_template::service_account;
-use crate::manifests::selector::service_selects;
+use crate::manifests::selector::{LabelIndex, LabelSelector};
 use crate::manifests::workload::Workload;
-use crate::manifests::{Manifest, Manifests, is_tcp, list, replacement, target_port};
+use crate::manifests::{Manifest, Manifests, grouped, is_tcp, list, replacement, target_port};
 use serde::Deserialize;
 use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
     #[derive(Deserialize)]
@@ -32,62 +33,69 @@ findings! {
 
 /// Returns the workloads in the manifests, including bare Pods.
 pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
-    manifests
-        .all
-        .iter()
-        .filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)))
-        .collect()
-}
-
-/// Returns the edges for one address in the caller's settings: one for each workload that may answer at that address.
-pub fn edges<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
-    Calls::new(manifests).edges(caller, mention)
-}
-
-/// The edge from a workload to the cluster's DNS, if NetworkPolicies block it.
-pub fn blocked_dns<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>) -> Option<Edge> {
-    Calls::new(manifests).blocked_dns(caller)
+    manifests.all.iter().copied().filter_map(Workload::from_any).collect()
 }
 
 pub fn graph(manifests: &Manifests<'_>) -> Graph {
-    let calls = Calls::new(manifests);
-    let mut graph = Graph::default();
-    let mut shared_edges = Vec::new();
-    for caller in &calls.workloads {
-        let mut uses_names = calls.may_call_host_names(caller);
-        for mention in mentions::in_workload(manifests, caller) {
-            let edges = calls.edges(caller, &mention);
-            uses_names |= edges.iter().any(|edge| !mention.may_be_shared || edge.obstacles.is_empty());
-            if mention.may_be_shared { shared_edges.extend(edges) } else { graph.add(edges) }
-        }
-        graph.add(calls.blocked_dns(caller).filter(|_| uses_names));
-        graph.add(calls.blocked_api(caller));
-    }
-    // Several workloads may share a ConfigMap. If the NetworkPolicies allow some of them to call an address in that
-    // ConfigMap, assume that the address is meant only for those workloads.
-    let is_for_others = |edge: &Edge| {
-        let mut same_calls = shared_edges
-            .iter()
-            .filter(|other| (&other.setting, &other.to, other.port) == (&edge.setting, &edge.to, edge.port));
-        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same_calls.any(|other| other.obstacles.is_empty())
-    };
-    graph.add(shared_edges.iter().filter(|edge| !is_for_others(edge)).cloned());
-    graph
+    Calls::new(manifests).graph()
 }
 
-struct Calls<'a, 'm> {
+/// Follows addresses to the workloads that answer them.
+pub struct Calls<'a, 'm> {
     manifests: &'m Manifests<'a>,
     workloads: Vec<Workload<'a>>,
+    /// The pod labels of `workloads`.
+    pods: LabelIndex,
+    /// The StatefulSets by name.
+    sets: BTreeMap<&'a str, Vec<Workload<'a>>>,
+    /// The workloads by the name of their ServiceAccount.
+    accounts: BTreeMap<&'a str, Vec<Workload<'a>>>,
     policies: Policies,
 }
 
 impl<'a, 'm> Calls<'a, 'm> {
-    fn new(manifests: &'m Manifests<'a>) -> Self {
+    pub fn new(manifests: &'m Manifests<'a>) -> Self {
         let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
-        Self { manifests, workloads: workloads(manifests), policies }
+        let workloads = workloads(manifests);
+        let pods = LabelIndex::new(workloads.iter().map(|workload| (workload.namespace, workload.labels())));
+        let sets = workloads.iter().filter(|workload| workload.kind == "StatefulSet");
+        let sets = grouped(sets.map(|set| (set.name, *set)));
+        let accounts = grouped(workloads.iter().map(|workload| (service_account(workload.spec()), *workload)));
+        Self { manifests, workloads, pods, sets, accounts, policies }
     }
 
-    fn edges(&self, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
+    pub fn graph(&self) -> Graph {
+        let mut all = Vec::new();
+        let mut shared_edges = Vec::new();
+        for caller in &self.workloads {
+            let mut uses_names = self.may_call_host_names(caller);
+            for mention in mentions::in_workload(self.manifests, caller) {
+                let edges = self.edges(caller, &mention);
+                uses_names |= edges.iter().any(|edge| !mention.may_be_shared || edge.obstacles.is_empty());
+                if mention.may_be_shared { shared_edges.extend(edges) } else { all.extend(edges) }
+            }
+            all.extend(self.blocked_dns(caller).filter(|_| uses_names));
+            all.extend(self.blocked_api(caller));
+        }
+        // Several workloads may share a ConfigMap. If the NetworkPolicies allow some of them to call an address in that
+        // ConfigMap, assume that the address is meant only for those workloads.
+        let open = shared_edges.iter().filter(|edge| edge.obstacles.is_empty());
+        let open: BTreeSet<_> = open.map(|edge| (&edge.setting, &edge.to, edge.port)).collect();
+        let is_for_others = |edge: &Edge| {
+            edge.obstacles.iter().any(Finding::is::<CallBlocked>)
+                && open.contains(&(&edge.setting, &edge.to, edge.port))
+        };
+        all.extend(shared_edges.iter().filter(|edge| !is_for_others(edge)).cloned());
+        // In this order each edge is added at the end.
+        all.sort_by(|one, other| (&one.from, &one.to, one.port).cmp(&(&other.from, &other.to, other.port)));
+        let mut graph = Graph::default();
+        graph.add(all);
+        graph
+    }
+
+    /// Returns the edges for one address in the caller's settings: one for each workload that may answer at that
+    /// address.
+    pub fn edges(&self, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
         let names = address::service_names(&mention.host, caller.namespace);
         let mut aliases = list(caller.spec(), "hostAliases").flat_map(|alias| list(alias, "hostnames"));
         let is_api = |name: &ServiceName<'_>| (name.service, name.namespace) == ("kubernetes", "default");
@@ -122,15 +130,16 @@ impl<'a, 'm> Calls<'a, 'm> {
         };
         let is_pod_part_valid =
             name.pod.is_none_or(|pod| address::is_qualified(host) || self.stateful_set_of(pod).is_some());
-        self.manifests
-            .by_kind("Service")
-            .find(|service| is_pod_part_valid && service.name() == name.service && is_in_namespace(service))
+        if !is_pod_part_valid {
+            return None;
+        }
+        self.manifests.named("Service", name.service).find(|service| is_in_namespace(service))
     }
 
     /// The StatefulSet that a pod of this name belongs to, such as `db` for `db-0`.
     fn stateful_set_of(&self, pod: &str) -> Option<&Workload<'a>> {
         let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
-        self.workloads.iter().find(|workload| (workload.kind, workload.name) == ("StatefulSet", set))
+        self.sets.get(set)?.first()
     }
 
     /// Whether a mentioned host is a pod name, and so needs no Service. A pod resolves its own host name, and the
@@ -153,10 +162,9 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// Whether these manifests should define a Service for `name`. They need not if the host may belong to another
     /// deployment, or may be outside the cluster.
     fn is_expected_in_manifests(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
-        let is_deployed_namespace = self.workloads.iter().any(|workload| workload.namespace == name.namespace);
+        let is_deployed_namespace = !self.pods.in_namespace(name.namespace).is_empty();
         if address::is_qualified(host) {
-            return is_deployed_namespace
-                || self.manifests.by_kind("Service").any(|service| service.name() == name.service);
+            return is_deployed_namespace || self.manifests.named("Service", name.service).next().is_some();
         }
         is_deployed_namespace
             && caller.spec()["dnsConfig"]["searches"].is_null()
@@ -188,12 +196,14 @@ impl<'a, 'm> Calls<'a, 'm> {
                 NoServicePort { call: call(mention), service: service.name().to_owned(), ports }.into(),
             ));
         }
-        let is_backend = |workload: &&Workload<'a>| {
-            workload.namespace == service.namespace()
-                && workload.is_serving()
-                && service_selects(&spec["selector"], &workload.labels())
+        let backends: Vec<&Workload<'a>> = match set {
+            Some(set) => vec![set],
+            None => {
+                let selected =
+                    self.pods.selected(service.namespace(), LabelSelector::from_service(&spec["selector"]).as_ref());
+                selected.into_iter().map(|at| &self.workloads[at]).filter(|workload| workload.is_serving()).collect()
+            }
         };
-        let backends = set.map_or_else(|| self.workloads.iter().filter(is_backend).collect(), |set| vec![set]);
         if backends.is_empty() {
             return edge_to_service(None);
         }
@@ -261,13 +271,12 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// Whether one of the workload's egress rules allows more than fixed IP addresses. Such a workload may call host
     /// names even if its settings show none, because the names may be in Secrets or in its image.
     fn may_call_host_names(&self, caller: &Workload<'a>) -> bool {
-        let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
-        let selecting_policies =
-            policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        let selecting_policies = self.manifests.policies(caller).into_iter().map(|policy| &policy.object["spec"]);
         selecting_policies.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
     }
 
-    fn blocked_dns(&self, caller: &Workload<'a>) -> Option<Edge> {
+    /// The edge from a workload to the cluster's DNS, if NetworkPolicies block it.
+    pub fn blocked_dns(&self, caller: &Workload<'a>) -> Option<Edge> {
         let dns = End { pod: Some(Subject::dns()), address: None };
         let obstacle = self.blocked(caller, &dns, &[(53, Protocol::Udp)], "DNS on UDP port 53 to resolve names")?;
         let bypasses_cluster_dns = ["None", "Default"].iter().any(|policy| caller.spec()["dnsPolicy"] == *policy);
@@ -278,11 +287,9 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// server if it is the only user of a ServiceAccount that has roles.
     fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
         let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
-        let users = self.workloads.iter().filter(|workload| service_account(workload.spec()) == account);
-        let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
-        let is_bound =
-            bindings.flat_map(|binding| list(&binding.object, "subjects")).any(|subject| subject["name"] == account);
-        let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;
+        let is_only_user = self.accounts.get(account).is_some_and(|users| users.len() == 1);
+        let is_bound = !self.manifests.bindings_of(&[account]).is_empty();
+        let calls = is_bound && is_only_user && caller.spec()["automountServiceAccountToken"] != false;
         let ports = [443, 6443, 8443].map(|port| (port, Protocol::Tcp));
         let call = format!("the API server (roles of ServiceAccount {account})");
         let obstacle = self.blocked(caller, &End::default(), &ports, &call).filter(|_| calls)?;

@@ -82,6 +82,12 @@ impl Graph {
         &self.edges
     }
 
+    /// The edges of one caller.
+    pub fn edges_from(&self, caller: &Peer) -> &[Edge] {
+        let later = &self.edges[self.edges.partition_point(|edge| edge.from < *caller)..];
+        &later[..later.partition_point(|edge| edge.from == *caller)]
+    }
+
     /// Each obstacle with its caller.
     pub fn obstacles(&self) -> impl Iterator<Item = (&Peer, &Finding)> {
         self.edges.iter().flat_map(|edge| edge.obstacles.iter().map(|obstacle| (&edge.from, obstacle)))

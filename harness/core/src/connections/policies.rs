@@ -5,7 +5,7 @@ mod tests;
 
 use crate::contract::network::Protocol;
 use crate::manifests::list;
-use crate::manifests::selector::{Labels, matches};
+use crate::manifests::selector::{LabelSelector, Labels, SelectorIndex, selects};
 use crate::manifests::workload::Workload;
 use crate::matrix::{ConnectionEnd, Effect, PolicyEffect};
 use serde::Serialize;
@@ -66,8 +66,13 @@ impl End {
         if workload.kind == "Job" {
             labels.extend(["job-name", "batch.kubernetes.io/job-name"].map(|key| (key, workload.name)));
         }
-        let pod = json!({"metadata": {"namespace": workload.namespace, "labels": labels}, "spec": workload.spec()});
-        Self { pod: (workload.spec()["hostNetwork"] != true).then(|| Subject::from_pod(&pod)), address: None }
+        let spec = workload.spec();
+        let pod = Subject {
+            namespace: workload.namespace.to_owned(),
+            labels: labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+            ports: list(spec, "containers").chain(list(spec, "initContainers")).flat_map(named_ports).collect(),
+        };
+        Self { pod: (spec["hostNetwork"] != true).then_some(pod), address: None }
     }
 }
 
@@ -75,6 +80,8 @@ impl End {
 #[derive(Debug)]
 pub struct Policies {
     items: Vec<Value>,
+    /// The `podSelector` of each item.
+    selectors: SelectorIndex,
     namespaces: BTreeMap<String, Labels>,
 }
 
@@ -91,7 +98,9 @@ impl Policies {
                 items.push(object.clone());
             }
         }
-        Self { items, namespaces }
+        let selector = |policy: &Value| LabelSelector::from_manifest(&policy["spec"]["podSelector"]);
+        let selectors = SelectorIndex::new(items.iter().map(|policy| (namespace(policy), selector(policy))));
+        Self { items, selectors, namespaces }
     }
 
     /// The effect of the policies on a connection, at each end that is a pod.
@@ -110,11 +119,9 @@ impl Policies {
             let policy_answer = |policy: &Value| {
                 (name(policy), any(list(&policy["spec"], direction(end)).filter(has_port).map(admits)))
             };
-            let selecting = self.items.iter().filter(|policy| {
-                namespace(policy) == this_end.namespace
-                    && acts_on(policy, end)
-                    && matches(&policy["spec"]["podSelector"], &this_end.labels)
-            });
+            let labels = this_end.labels.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+            let selecting = self.selectors.matching(&this_end.namespace, &labels).into_iter();
+            let selecting = selecting.map(|at| &self.items[at]).filter(|policy| acts_on(policy, end));
             Some(effect(end, &selecting.map(policy_answer).collect::<Vec<_>>()))
         });
         effects.collect()
@@ -144,7 +151,7 @@ impl Policies {
         }
         let Some(pod) = &end.pod else { return end.address.map(|_| false) };
         match &peer["namespaceSelector"] {
-            _ if !matches(&peer["podSelector"], &pod.labels) => Some(false),
+            _ if !selects(&peer["podSelector"], &pod.labels) => Some(false),
             Value::Null => Some(pod.namespace == policy_namespace),
             selector => self.selects_namespace(selector, &pod.namespace),
         }
@@ -156,7 +163,7 @@ impl Policies {
                 && list(selector, "matchExpressions").all(|expression| expression["key"] == NAMESPACE_NAME_LABEL);
         let mut labels = self.namespaces.get(namespace).cloned().or_else(|| is_by_name.then(Labels::new))?;
         labels.insert(NAMESPACE_NAME_LABEL.to_owned(), namespace.to_owned());
-        Some(matches(selector, &labels))
+        Some(selects(selector, &labels))
     }
 }
 

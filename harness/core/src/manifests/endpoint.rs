@@ -174,11 +174,8 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let mut services: Vec<&Manifest> = manifests.by_kind("Service").collect();
     services.sort_by_key(|service| is_headless(service));
     let services = services.into_iter().filter_map(|service| {
-        let workload = manifests.workloads.iter().find(|workload| {
-            workload.is_serving()
-                && workload.initial_replicas() > 0
-                && manifests.services(workload).any(|workload_service| std::ptr::eq(workload_service, service))
-        })?;
+        let workload =
+            manifests.behind(service).find(|workload| workload.is_serving() && workload.initial_replicas() > 0)?;
         let namespace = service.namespace();
         let name = service.name();
         let is_name_unused = used_names.insert(name);
@@ -223,10 +220,7 @@ pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<E
             ..Endpoint::default()
         })
     };
-    let selects_a_template = |service: &Manifest| {
-        let mut selecting = manifests.workloads.iter().flat_map(|workload| manifests.services(workload));
-        selecting.any(|selecting_service| std::ptr::eq(selecting_service, service))
-    };
+    let selects_a_template = |service: &Manifest| manifests.behind(service).next().is_some();
     let services = manifests.by_kind("Service").filter(|service| !is_headless(service) && !selects_a_template(service));
     let closest_endpoint = |service: &Manifest| {
         let endpoints = workloads.iter().filter_map(|workload| to_endpoint(service, workload));

@@ -2,8 +2,10 @@
 //! so that it works on the templates of charts too.
 
 use super::field::Field;
+use super::grouped;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// A line of a file.
@@ -62,10 +64,46 @@ struct Document<'a> {
 /// A document with exactly this name matches best. Next comes a document whose name is part of this name (`web` for
 /// `live-web`), and then one whose name is a template. Among equal matches, one with this namespace is preferred.
 pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
-    let best = documents(text, object)
-        .into_iter()
-        .max_by_key(|document| (document.fit, document.has_namespace, Reverse(document.named_on)));
-    best.map(|document| document.named_on)
+    Outline::new(text).line_of(object)
+}
+
+/// The documents of a file by their kind and their name as it is written, for finding the lines of many objects.
+pub struct Outline {
+    kinds: BTreeMap<String, BTreeMap<String, Vec<Heading>>>,
+}
+
+struct Heading {
+    named_on: usize,
+    namespaces: Vec<String>,
+}
+
+impl Outline {
+    pub fn new(text: &str) -> Self {
+        let mut headings = Vec::new();
+        for lines in split(&numbered(text)) {
+            let Some((named_on, name)) = own_name(lines) else { continue };
+            for kind in kinds(lines) {
+                let heading = Heading { named_on, namespaces: namespaces(lines).map(str::to_owned).collect() };
+                headings.push((kind.to_owned(), (name.to_owned(), heading)));
+            }
+        }
+        Self { kinds: grouped(headings).into_iter().map(|(kind, named)| (kind, grouped(named))).collect() }
+    }
+
+    /// See [`line_of`].
+    pub fn line_of(&self, [kind, name, namespace]: [&str; 3]) -> Option<usize> {
+        let by_name = self.kinds.get(kind)?;
+        let fitting: Vec<(Fit, &Vec<Heading>)> = match by_name.get(name).filter(|_| !name.is_empty()) {
+            Some(headings) => vec![(Fit::Exact, headings)],
+            None => by_name.iter().filter_map(|(declared, headings)| Some((fit(declared, name)?, headings))).collect(),
+        };
+        let ranks = fitting.into_iter().flat_map(|(fit, headings)| {
+            headings.iter().map(move |heading| {
+                (fit, heading.namespaces.iter().any(|stated| stated == namespace), Reverse(heading.named_on))
+            })
+        });
+        ranks.max().map(|(.., Reverse(named_on))| named_on)
+    }
 }
 
 /// Finds the line on which a field is written, or else the line of its nearest parent key. In `sources`, patches come
@@ -105,27 +143,44 @@ fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Docu
 }
 
 fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Document<'a>> {
-    let lines: Vec<Numbered<'a>> =
-        (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#')).collect();
+    let document = |lines: &[Numbered<'a>]| {
+        let (named_on, declared) = own_name(lines)?;
+        let has_namespace = namespaces(lines).any(|stated| stated == namespace);
+        Some(Document { lines: lines.to_vec(), named_on, fit: fit(declared, name)?, has_namespace })
+    };
+    split(&numbered(text)).filter(|lines| kinds(lines).contains(&kind)).filter_map(document).collect()
+}
+
+/// The lines that are no comments.
+fn numbered(text: &str) -> Vec<Numbered<'_>> {
+    (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#')).collect()
+}
+
+/// The lines of each document.
+fn split<'a, 'l>(lines: &'l [Numbered<'a>]) -> impl Iterator<Item = &'l [Numbered<'a>]> {
+    lines.split(|(_, line)| line.starts_with("---"))
+}
+
+/// The kind of a document. A template may choose between several.
+fn kinds<'a>(lines: &[Numbered<'a>]) -> Vec<&'a str> {
     // A `kind` that is nested more deeply, by indentation or in braces, belongs to a reference to another object.
     let depth = |line: &str| (indent(line), line.split("kind").next().unwrap_or_default().matches('{').count());
-    let of_kind = lines.split(|(_, line)| line.starts_with("---")).filter(|document| {
-        let kinds = || document.iter().filter_map(|(_, line)| Some((depth(line), values(line, "kind").next()?)));
-        let outermost_depth = kinds().map(|(depth, _)| depth).min();
-        kinds().any(|(depth, value)| Some(depth) == outermost_depth && value == kind)
-    });
-    let fit = |declared: &str| match declared {
+    let all = lines.iter().filter_map(|(_, line)| values(line, "kind").next().map(|kind| (depth(line), kind)));
+    grouped(all).into_values().next().unwrap_or_default()
+}
+
+fn namespaces<'a>(lines: &[Numbered<'a>]) -> impl Iterator<Item = &'a str> {
+    lines.iter().filter_map(|(_, line)| values(line, "namespace").next())
+}
+
+/// How well the name that a document declares matches an object's name.
+fn fit(declared: &str, name: &str) -> Option<Fit> {
+    match declared {
         "" => None,
         _ if declared == name => Some(Fit::Exact),
         _ if name.contains(declared) => Some(Fit::Part(declared.len())),
         _ => (declared.contains("{{") || name.is_empty()).then_some(Fit::Template),
-    };
-    let document = |lines: &[Numbered<'a>]| {
-        let (named_on, declared) = own_name(lines)?;
-        let has_namespace = lines.iter().any(|(_, line)| values(line, "namespace").next() == Some(namespace));
-        Some(Document { lines: lines.to_vec(), named_on, fit: fit(declared)?, has_namespace })
-    };
-    of_kind.filter_map(document).collect()
+    }
 }
 
 /// Finds the object's own name: the least indented `name` after the outermost `metadata`. Other names belong to labels,

@@ -19,6 +19,7 @@ pub mod exported;
 pub mod field;
 pub mod hook;
 pub mod image;
+mod index;
 pub mod known_images;
 pub mod lines;
 pub mod misspelt;
@@ -42,10 +43,14 @@ pub mod undeclared;
 pub mod workload;
 
 pub use gauntlet_api_formats::{quantity, selector};
+pub use index::grouped;
 
 use crate::dns;
+use index::Index;
+use selector::LabelIndex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use workload::Workload;
 
 /// An object and its source file, as shown to users.
@@ -154,6 +159,7 @@ pub fn is_of_kubernetes(group: &str) -> bool {
     OWN_GROUPS.contains(&group)
 }
 
+/// Objects with their indexes. The lists must not be changed, since the indexes refer to positions in them.
 pub struct Manifests<'a> {
     /// Objects that have a name.
     pub all: Vec<&'a Manifest>,
@@ -163,55 +169,53 @@ pub struct Manifests<'a> {
     pub workloads: Vec<Workload<'a>>,
     /// Workloads with a duplicate or invalid name, or without pod labels, each with the reason.
     pub unusable: Vec<(Workload<'a>, String)>,
+    index: Arc<Index<'a>>,
+    /// The pod labels of `workloads`.
+    pods: LabelIndex,
 }
 
 impl<'a> Manifests<'a> {
     pub fn new(all: &'a [Manifest]) -> Self {
         let (nameless, all): (Vec<&Manifest>, Vec<&Manifest>) = all.iter().partition(|m| m.name().is_empty());
-        let mut manifests = Self { all, nameless, workloads: vec![], unusable: vec![] };
+        let index = Arc::new(Index::new(&all));
+        let manifests = Self { all, nameless, workloads: vec![], unusable: vec![], index, pods: LabelIndex::default() };
         let workload = |manifest: &'a Manifest| match custom::is_kept_pod(&manifest.object) {
             true => Workload::from_pod(manifest),
             false => Workload::from_manifest(manifest),
         };
-        let workloads: Vec<Workload<'a>> = manifests.all.iter().copied().filter_map(workload).collect();
-        for workload in workloads {
-            let workload = workload.scaled_by(manifests.by_kind("HorizontalPodAutoscaler"));
-            match manifests.obstacle(&workload) {
-                Some(why) => manifests.unusable.push((workload, why)),
-                None => manifests.workloads.push(workload),
+        let mut workloads = Vec::new();
+        let mut unusable = Vec::new();
+        let mut by_name = BTreeMap::new();
+        for workload in manifests.all.iter().copied().filter_map(workload) {
+            let workload = workload.scaled_by(manifests.horizontal_scalers(&workload));
+            match obstacle(&workload, by_name.get(workload.name).copied()) {
+                Some(why) => unusable.push((workload, why)),
+                None => {
+                    by_name.insert(workload.name, workload.manifest);
+                    workloads.push(workload);
+                }
             }
         }
-        manifests
+        manifests.with_workloads(workloads, unusable)
+    }
+
+    /// Returns a copy with other lists of workloads.
+    pub fn with_workloads(&self, workloads: Vec<Workload<'a>>, unusable: Vec<(Workload<'a>, String)>) -> Self {
+        let pods = LabelIndex::new(workloads.iter().map(|workload| (workload.namespace, workload.labels())));
+        let index = self.index.clone();
+        Self { all: self.all.clone(), nameless: self.nameless.clone(), workloads, unusable, index, pods }
+    }
+
+    fn horizontal_scalers(&self, workload: &Workload<'_>) -> impl Iterator<Item = &'a Manifest> + use<'a, '_> {
+        self.scalers(workload).filter(|scaler| scaler.kind() == "HorizontalPodAutoscaler")
     }
 
     /// Returns a copy in which KEDA's ScaledObjects also count as autoscalers when replica counts are computed.
     /// [`Self::new`] ignores them, because a run does not apply a ScaledObject whose CRD is missing, and would then
     /// wait for replicas that nothing creates.
     pub fn scaled_by_keda(&self) -> Self {
-        let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.all.iter().copied()));
-        let all = self.all.clone();
-        let nameless = self.nameless.clone();
-        let unusable = self.unusable.clone();
-        Self { workloads: scaled.collect(), all, nameless, unusable }
-    }
-
-    /// Returns the reason why a contract cannot refer to this workload, or `None` if it can.
-    fn obstacle(&self, workload: &Workload<'a>) -> Option<String> {
-        if let Some(other) = self.workloads.iter().find(|other| other.name == workload.name) {
-            return Some(format!("{} has this name already", other.manifest.origin()));
-        }
-        let invalid_name = |what: &str, name: &str| format!("{name:?} is not a valid {what} name in Kubernetes");
-        if !dns::is_subdomain(workload.name) {
-            return Some(invalid_name("workload", workload.name));
-        }
-        if !dns::is_label(workload.namespace) {
-            return Some(invalid_name("namespace", workload.namespace));
-        }
-        workload.labels().is_empty().then(|| "its pods have no labels to select them by".to_owned())
-    }
-
-    pub fn by_kind(&self, kind: &str) -> impl Iterator<Item = &'a Manifest> {
-        self.all.iter().copied().filter(move |manifest| manifest.kind() == kind)
+        let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.scalers(workload)));
+        self.with_workloads(scaled.collect(), self.unusable.clone())
     }
 
     /// The variables of a container whose values are in the manifests: literal ones and those from ConfigMaps.
@@ -247,7 +251,9 @@ impl<'a> Manifests<'a> {
 
     /// Custom resources of kinds that the manifests do not define.
     pub fn undefined(&self) -> impl Iterator<Item = &'a Manifest> {
-        let is_defined = |manifest: &Manifest| self.all.iter().any(|other| custom::defines(other, manifest));
+        let is_defined = |manifest: &Manifest| {
+            self.by_kind("CustomResourceDefinition").any(|other| custom::defines(other, manifest))
+        };
         let foreign = self.all.iter().copied().filter(|manifest| manifest.is_custom());
         foreign.filter(move |manifest| !is_defined(manifest))
     }
@@ -255,16 +261,6 @@ impl<'a> Manifests<'a> {
     /// Whether there is an object of that kind and name.
     pub fn has(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.find(kind, namespace, name).is_some()
-    }
-
-    /// The first object of that kind and name.
-    pub fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<&'a Manifest> {
-        self.by_kind(kind).find(|manifest| manifest.namespace() == namespace && manifest.name() == name)
-    }
-
-    /// The workloads in a namespace whose pods a selector matches.
-    pub fn selected(&self, namespace: &str, selector: &Value) -> impl Iterator<Item = &Workload<'a>> {
-        self.workloads.iter().filter(move |w| w.namespace == namespace && w.is_selected(selector))
     }
 
     /// Returns the namespaces that belong to the system under test. These are the namespaces that the manifests create
@@ -291,7 +287,7 @@ impl<'a> Manifests<'a> {
     /// Returns the replica counts that a workload is configured for: the count with which it starts, and the minimum
     /// and maximum of its autoscaler.
     pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
-        let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|autoscaler| workload.is_scaled_by(autoscaler));
+        let scalers = self.horizontal_scalers(workload);
         let maximums = scalers.filter_map(|autoscaler| count(&autoscaler.object["spec"]["maxReplicas"]));
         maximums.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
@@ -304,20 +300,12 @@ impl<'a> Manifests<'a> {
             [other.kind, workload.kind] == ["Pod"; 2] && !owners(other).is_null() && owners(other) == owners(workload)
         };
         let mut common = workload.labels();
-        for sibling in self.workloads.iter().filter(is_sibling) {
+        let candidates = if workload.kind == "Pod" { &self.workloads[..] } else { &[] };
+        for sibling in candidates.iter().filter(is_sibling) {
             common.retain(|key, value| sibling.labels().get(key) == Some(&*value));
         }
         let labels = if common.is_empty() { workload.labels() } else { common };
         labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
-    }
-
-    /// The Services in front of a workload.
-    pub fn services(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Manifest> {
-        let namespace = workload.namespace;
-        let labels = workload.labels();
-        self.by_kind("Service").filter(move |service| {
-            service.namespace() == namespace && selector::service_selects(&service.object["spec"]["selector"], &labels)
-        })
     }
 
     /// The target ports of a workload's Services.
@@ -339,6 +327,22 @@ impl<'a> Manifests<'a> {
         }
         ports
     }
+}
+
+/// Returns the reason why a contract cannot refer to this workload, or `None` if it can. `namesake` is an earlier
+/// workload of the same name.
+fn obstacle(workload: &Workload<'_>, namesake: Option<&Manifest>) -> Option<String> {
+    if let Some(other) = namesake {
+        return Some(format!("{} has this name already", other.origin()));
+    }
+    let invalid_name = |what: &str, name: &str| format!("{name:?} is not a valid {what} name in Kubernetes");
+    if !dns::is_subdomain(workload.name) {
+        return Some(invalid_name("workload", workload.name));
+    }
+    if !dns::is_label(workload.namespace) {
+        return Some(invalid_name("namespace", workload.namespace));
+    }
+    workload.labels().is_empty().then(|| "its pods have no labels to select them by".to_owned())
 }
 
 /// A Service port's `targetPort`, which defaults to its `port`.

@@ -19,9 +19,9 @@ fn allowance(pdb: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
 /// The minimum number of pods that a workload's PDBs keep available; `None` without a PDB. If a PDB also selects other
 /// workloads, the worst case is assumed: all evictions that the PDB allows hit this workload.
 pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
-    let pdbs = manifests.by_kind("PodDisruptionBudget");
-    let selecting_pdbs =
-        pdbs.filter(|pdb| subjects(manifests, pdb).any(|subject| std::ptr::eq(subject.manifest, workload.manifest)));
+    let selecting_pdbs = manifests.pdbs(workload).into_iter();
+    let selecting_pdbs = selecting_pdbs
+        .filter(|pdb| subjects(manifests, pdb).any(|subject| std::ptr::eq(subject.manifest, workload.manifest)));
     let minimums = selecting_pdbs.filter_map(|pdb| {
         let selected_replicas = subjects(manifests, pdb).map(Workload::replicas).fold(0, u64::saturating_add);
         let (field_name, amount) = allowance(pdb, selected_replicas)?;

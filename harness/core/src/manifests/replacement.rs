@@ -13,13 +13,13 @@ use std::collections::BTreeSet;
 
 /// The Services that replace a host.
 pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
-    manifests.by_kind("Service").filter(|service| !hosts(&service.object).is_empty()).collect()
+    manifests.replacements().to_vec()
 }
 
 /// The Service that replaces this external host name.
 pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
     let covering =
-        manifests.by_kind("Service").filter_map(|service| Some((closeness(&service.object, name)?, service)));
+        manifests.replacements().iter().filter_map(|service| Some((closeness(&service.object, name)?, *service)));
     covering.max_by_key(|(closeness, _)| *closeness).map(|(_, service)| service)
 }
 
@@ -112,12 +112,8 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
 /// Returns `None` if they do. Otherwise returns a phrase that names the blocking policies, such as
 /// `the egress rules of NetworkPolicy web`.
 pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
-    let restricts = |policy: &&Manifest| {
-        (policy.group(), policy.namespace()) == ("networking.k8s.io", caller.namespace)
-            && restricts_egress(&policy.object["spec"])
-            && caller.is_selected(&policy.object["spec"]["podSelector"])
-    };
-    let egress_policies: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(restricts).collect();
+    let mut egress_policies = manifests.policies(caller);
+    egress_policies.retain(|policy| policy.group() == "networking.k8s.io" && restricts_egress(&policy.object["spec"]));
     let is_allowed = egress_policies.is_empty()
         || ports.is_empty()
         || caller.spec()["hostNetwork"] == true

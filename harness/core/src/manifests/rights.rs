@@ -29,7 +29,8 @@ pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -
             }
         })
     };
-    manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding")).filter(binds_account).collect()
+    let names = [&groups[..], &[account, user.as_str()]].concat();
+    manifests.bindings_of(&names).into_iter().filter(binds_account).collect()
 }
 
 /// Whether a ServiceAccount could create an object of a kind, such as `Secret`, in `target_namespace`. Indirect ways
@@ -102,10 +103,10 @@ pub fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Val
     let role_ref = &binding.object["roleRef"];
     let kind = role_ref["kind"].as_str()?;
     let name = role_ref["name"].as_str()?;
-    let is_bound_role =
-        |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
-    let found = manifests.by_kind(kind).find(is_bound_role)?;
-    // The rules of an aggregated role come from other roles.
+    let found = match kind {
+        "ClusterRole" => manifests.named(kind, name).next()?,
+        _ => manifests.find(kind, binding.namespace(), name)?,
+    };
     found.object["aggregationRule"].is_null().then_some(&found.object)
 }
 

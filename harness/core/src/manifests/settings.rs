@@ -33,8 +33,7 @@ impl Settings {
             }
         }
         for needed in workload.needs().into_iter().filter(|needed| needed.kind == "ConfigMap") {
-            let maps = manifests.by_kind("ConfigMap").filter(|map| map.namespace() == workload.namespace);
-            for map in maps.filter(|map| map.name() == needed.name) {
+            if let Some(map) = manifests.find("ConfigMap", workload.namespace, needed.name) {
                 for (key, value) in map.object["data"].as_object().into_iter().flatten() {
                     files.push(key.clone());
                     match value.as_str() {

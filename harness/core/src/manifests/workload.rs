@@ -38,6 +38,11 @@ impl<'a> Workload<'a> {
         Self::with_kind_in(&["Pod", "ScaledJob"], manifest)
     }
 
+    /// Either of [`Self::from_manifest`] and [`Self::from_pod`].
+    pub fn from_any(manifest: &'a Manifest) -> Option<Self> {
+        Self::from_manifest(manifest).or_else(|| Self::from_pod(manifest))
+    }
+
     /// Returns the manifest as a workload if its pods start as soon as the manifest is applied.
     pub fn started_by(manifest: &'a Manifest) -> Option<Self> {
         let kinds = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];

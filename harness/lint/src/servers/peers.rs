@@ -1,11 +1,10 @@
 //! NetworkPolicies that block traffic between the members of a store.
 
 use super::{Server, Siblings};
-use crate::calls::tells_pods_apart;
 use crate::{Lint, Problem};
 use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::connections::Peer;
-use gauntlet_core::connections::policies::{End, Policies};
+use gauntlet_core::connections::policies::End;
 use gauntlet_core::contract::network::Protocol;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
@@ -18,20 +17,16 @@ findings! {
 
 pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let own_servers: Vec<&Server<'_>> = lint.servers.iter().filter(|server| server.runs_in(workload)).collect();
-    if own_servers.is_empty()
-        || lint.has_other_policies()
-        || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart)
-    {
+    if own_servers.is_empty() || lint.has_other_policies() || !lint.doubts.by_pod.is_empty() {
         return vec![];
     }
-    let policies = Policies::from_objects(lint.manifests.all.iter().map(|manifest| &manifest.object));
     let from = End::from_workload(workload);
     let mut problems = Vec::new();
     for callee in &lint.servers {
         let to = callee.container.workload;
         for &port in &callee.needs.peer_ports {
             if let Some(caller) = own_servers.iter().find(|caller| calls(caller, callee, port))
-                && let Some(by) = policies.denial(&from, &End::from_workload(to), port, Protocol::Tcp)
+                && let Some(by) = lint.policies.denial(&from, &End::from_workload(to), port, Protocol::Tcp)
             {
                 let program = caller.needs.program.to_owned();
                 let finding = PeerBlocked { program, workload: to.name.to_owned(), port, by: by.clone() };

@@ -28,7 +28,8 @@ pub(super) fn add(
     let inferred = parse(user_contract, entries(manifests, sections))?;
     let contract = &mut model.contract;
     contract.has_pdbs = manifests.by_kind("PodDisruptionBudget").next().is_some();
-    contract.has_autoscalers = manifests.by_kind("HorizontalPodAutoscaler").any(|scaler| can_scale(scaler, manifests));
+    let started = manifests.workloads.iter().filter(|workload| workload.initial_replicas() > 0);
+    contract.has_autoscalers = started.flat_map(|workload| manifests.scalers(workload)).any(can_scale);
     contract.has_policies = manifests.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
     if !contract.origin.limits_startup {
         contract.steady_state.within = inferred.steady_state.within;
@@ -94,9 +95,9 @@ fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
 }
 
 /// Whether an autoscaler has valid bounds, and targets a workload of the manifests that has replicas.
-fn can_scale(scaler: &Manifest, manifests: &Manifests<'_>) -> bool {
+fn can_scale(scaler: &Manifest) -> bool {
     let spec = &scaler.object["spec"];
     let min_replicas = spec["minReplicas"].as_u64().unwrap_or(1);
-    spec["maxReplicas"].as_u64().is_some_and(|max_replicas| min_replicas <= max_replicas)
-        && manifests.workloads.iter().any(|workload| workload.initial_replicas() > 0 && workload.is_scaled_by(scaler))
+    scaler.kind() == "HorizontalPodAutoscaler"
+        && spec["maxReplicas"].as_u64().is_some_and(|max_replicas| min_replicas <= max_replicas)
 }

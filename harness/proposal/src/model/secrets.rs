@@ -3,7 +3,6 @@
 
 use super::parse;
 use crate::generated;
-use gauntlet_core::connections::declared;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::{Prerequisites, TlsKey};
 use gauntlet_core::manifests::container::Container;
@@ -113,7 +112,7 @@ fn tls_key(name: &str) -> Option<TlsKey> {
 pub(super) fn files_read(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
     let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
-    for workload in declared::workloads(manifests).iter().filter(|workload| workload.namespace == namespace) {
+    for workload in &manifests.users_of_secret(namespace, secret) {
         for spec in workload.all_containers() {
             let container = Container { manifests, workload, spec };
             for mount in list(spec, "volumeMounts") {

@@ -21,7 +21,8 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
                     == (&next.expected_because, next.problem.is_warning)
                 && next.applications.iter().all(|name| !located.applications.contains(name))
         };
-        let Some(cause) = causes.iter_mut().find(is_same_finding) else {
+        let on_line = causes.partition_point(|located| (&located.file, located.line) < (&next.file, next.line));
+        let Some(cause) = causes[on_line..].iter_mut().find(is_same_finding) else {
             causes.push(next);
             continue;
         };

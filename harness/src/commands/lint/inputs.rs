@@ -13,6 +13,7 @@ use gauntlet_cluster::render::NotRendered;
 use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::manifests::Manifest;
+use gauntlet_core::manifests::lines::Outline;
 use gauntlet_engine::system::System;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -199,7 +200,7 @@ impl Input {
         let namespace = self.namespace.as_deref();
         let read = if self.path == Path::new(STANDARD_INPUT) {
             let (read, text) = manifests::read_standard_input(namespace)?;
-            lines.files.extend(read.manifests.first().map(|manifest| (manifest.file.clone(), text)));
+            lines.files.extend(read.manifests.first().map(|manifest| (manifest.file.clone(), Outline::new(&text))));
             read
         } else {
             // A missing renderer does not make the input invalid.

@@ -2,7 +2,7 @@
 
 use gauntlet_cluster::apply::name_of;
 use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::lines::line_of;
+use gauntlet_core::manifests::lines::Outline;
 use gauntlet_lint::LintFinding;
 use gauntlet_report::lint::Located;
 use std::collections::HashMap;
@@ -12,8 +12,8 @@ use std::path::PathBuf;
 pub struct Lines {
     /// The directory that the names of files are relative to.
     pub here: PathBuf,
-    /// The contents of the files read so far, by name, including standard input.
-    pub files: HashMap<String, String>,
+    /// The outlines of the files read so far, by name, including standard input.
+    pub files: HashMap<String, Outline>,
 }
 
 impl Lines {
@@ -36,8 +36,8 @@ impl Lines {
 
     /// The line with the object's name, or 1 if it cannot be found.
     pub fn line_number(&mut self, manifest: &Manifest) -> usize {
-        let read = || gauntlet_confinement::text_of(&self.here.join(&manifest.file)).unwrap_or_default();
-        let text = self.files.entry(manifest.file.clone()).or_insert_with(read);
-        line_of(text, [manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
+        let read = || Outline::new(&gauntlet_confinement::text_of(&self.here.join(&manifest.file)).unwrap_or_default());
+        let outline = self.files.entry(manifest.file.clone()).or_insert_with(read);
+        outline.line_of([manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
     }
 }

@@ -38,12 +38,17 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
         let secrets = unrendered_secrets(entry, &cluster.manifests);
         let repeated = repeated_keys(entry);
         let order = order::findings(entry, &Vec::from_iter(all().copied()));
+        let identities: BTreeSet<_> = entry.manifests().iter().filter_map(twins::identity).collect();
+        let contains_object = |finding: &LintFinding<'_>| match twins::identity(finding.manifest) {
+            Some(id) => identities.contains(&id),
+            None => entry.manifests().iter().any(|candidate| candidate.object == finding.manifest.object),
+        };
         let mut to_trace = Vec::new();
         let is_uncertain = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
         let entry_findings = [&findings, &secrets, &repeated, &order, &twins]
             .into_iter()
             .flatten()
-            .filter(|finding| contains_object(entry, finding));
+            .filter(|finding| contains_object(finding));
         let (uncertain, certain): (Vec<_>, Vec<_>) = entry_findings.cloned().partition(is_uncertain);
         for finding in gauntlet_lint::one_per_cause(certain).iter().chain(&uncertain) {
             let mut located = lines.locate(finding, name);
@@ -58,10 +63,7 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
         }
         report.found.extend(located_at_patches(entry, server, lines, to_trace).await);
         report.unchecked.extend(
-            unchecked
-                .iter()
-                .filter(|finding| contains_object(entry, finding))
-                .map(|finding| lines.locate(finding, name)),
+            unchecked.iter().filter(|finding| contains_object(finding)).map(|finding| lines.locate(finding, name)),
         );
     }
 }
@@ -71,14 +73,6 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
 fn may_follow_from_unknown(entry: &Entry, LintFinding { manifest, problem, .. }: &LintFinding<'_>) -> bool {
     let mut unknowns = entry.application.unknowns.iter().filter(|unknown| unknown.affects(manifest));
     unknowns.any(|unknown| problem.is_warning || unknown.may_cause(&problem.kind.to_string()))
-}
-
-fn contains_object(entry: &Entry, finding: &LintFinding<'_>) -> bool {
-    let id = twins::identity(finding.manifest);
-    let is_same_object = |candidate: &Manifest| {
-        if id.is_some() { twins::identity(candidate) == id } else { candidate.object == finding.manifest.object }
-    };
-    entry.manifests().iter().any(is_same_object)
 }
 
 /// The definitions of the objects in a cluster, without objects that depend on a setting which Gauntlet does not
