@@ -9,7 +9,7 @@ use gauntlet_cluster::ready::{self, is_running, statuses};
 use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::startup::symptoms::{End, Symptoms};
+use gauntlet_core::startup::symptoms::{End, Symptoms, final_error};
 use gauntlet_core::{CheckResult, Finding, Redactor};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -93,9 +93,9 @@ impl Evidence {
         } else {
             End::Running(answer.as_deref())
         };
-        let mut log = log(access, redactor, pod, &status.name, has_ended && is_running(status)).await;
+        let log = log(access, redactor, pod, &status.name, has_ended && is_running(status)).await;
         let symptoms = Symptoms::new(&log, end);
-        Self { log: log.split_off(log.len().saturating_sub(QUOTED_LINES)), kill, symptoms }
+        Self { log: quoted(&log), kill, symptoms }
     }
 
     pub(crate) fn killed_by_probe(&self) -> Option<KilledByProbe> {
@@ -139,6 +139,15 @@ pub fn has_defect(result: &CheckResult) -> bool {
 /// Whether a busy machine may explain the failure, as far as its containers show.
 pub(crate) fn may_be_slowness(result: &CheckResult) -> bool {
     !result.finding.values.contains_key(NOT_SLOWNESS)
+}
+
+/// The last lines of a log, after its error if a long stack trace has followed that.
+fn quoted(log: &[String]) -> Vec<String> {
+    let from = log.len().saturating_sub(QUOTED_LINES);
+    match final_error(log).filter(|at| *at < from) {
+        Some(at) => [&[log[at].clone(), "…".to_owned()][..], &log[from + 2..]].concat(),
+        None => log[from..].to_vec(),
+    }
 }
 
 /// Whether the container's last attempt has ended, and the one that runs, if any, has not got further.
@@ -196,6 +205,14 @@ mod tests {
             let status = serde_json::from_value(json!({"name": "web", "state": state, "lastState": last})).unwrap();
             assert_eq!(keeps_ending(&status, at(now).parse().unwrap()), expected, "{state} {now}");
         }
+    }
+
+    #[test]
+    fn an_error_is_quoted_however_long_its_stack_trace_is() {
+        let frames = (1..=9).map(|number| format!(" at {number}"));
+        let log: Vec<String> = ["Error: no table".to_owned()].into_iter().chain(frames).collect();
+        assert_eq!(quoted(&log), ["Error: no table", "…", " at 7", " at 8", " at 9"]);
+        assert_eq!(quoted(&log[..2]), log[..2]);
     }
 
     #[test]

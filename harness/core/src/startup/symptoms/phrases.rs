@@ -154,7 +154,25 @@ const PHRASES: [(Symptom, &[&str]); 8] = [
 
 /// Whole words, for those that are also parts of unrelated words or names.
 const WORDS: [(Symptom, &[&str]); 2] = [
-    (Symptom::Rejected, &["401", "403", "hex", "jwt", "key", "keys", "pem", "ssl", "tls", "x509"]),
+    (
+        Symptom::Rejected,
+        &[
+            "401",
+            "403",
+            "bytes",
+            "characters",
+            "format",
+            "hex",
+            "jwt",
+            "key",
+            "keys",
+            "length",
+            "pem",
+            "ssl",
+            "tls",
+            "x509",
+        ],
+    ),
     (Symptom::Waiting, &["connect", "connecting", "connection", "download", "eof", "reach", "timeout"]),
 ];
 

@@ -77,6 +77,7 @@ fn a_value_explains_an_error_that_is_about_it_and_a_failure_without_an_error() {
         ("error: stripe says no", true),
         ("error: REDACTED is no account", true),
         ("panic: crypto/aes: invalid key size 64", true),
+        ("error: expected 16 bytes, got 64", true),
         ("could not connect to the database", true),
         ("sh: /vault/env: line 1: f3a9: not found", true),
         ("open /vault/env: permission denied", false),
