@@ -38,6 +38,25 @@ const DRY_RUN_KINDS: [&str; 6] = [
     "ValidatingWebhookConfiguration",
 ];
 
+/// Common kinds that no other object's validation depends on. A dry run gives the same answer, and spares the server
+/// storing them.
+const INDEPENDENT_KINDS: [&str; 11] = [
+    "ConfigMap",
+    "CronJob",
+    "DaemonSet",
+    "Deployment",
+    "HorizontalPodAutoscaler",
+    "Ingress",
+    "Job",
+    "NetworkPolicy",
+    "PodDisruptionBudget",
+    "Service",
+    "StatefulSet",
+];
+
+/// The size in bytes from which etcd may refuse an object.
+const LARGE: usize = 1024 * 1024;
+
 /// How many requests are sent concurrently. The number is high because the server delays each request for a custom
 /// resource by two seconds if the resource's CRD was just created.
 const AT_ONCE: usize = 64;
@@ -52,9 +71,9 @@ pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
     let mut answers_by_index = vec![Ok(Value::Null); objects.len()];
     let mut kinds = discover(access).await?;
     for current in [Some(0), Some(1), None] {
-        // Create Services in order: if two ask for the same node port, the same one must be refused in every run.
+        // Take node ports in order: if two Services ask for the same, the same one must be refused in every run.
         let in_stage = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
-        let (services, others): (Vec<_>, Vec<_>) = in_stage.partition(|(_, object)| object["kind"] == "Service");
+        let (services, others): (Vec<_>, Vec<_>) = in_stage.partition(|(_, object)| takes_node_ports(object));
         for (objects, at_once) in [(services, 1), (others, AT_ONCE)] {
             let mut requests = Vec::new();
             for (at, object) in objects {
@@ -73,6 +92,19 @@ pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
         }
     }
     Ok(answers_by_index)
+}
+
+fn takes_node_ports(object: &Value) -> bool {
+    object["kind"] == "Service" && ["NodePort", "LoadBalancer"].iter().any(|name| object["spec"]["type"] == *name)
+}
+
+/// Whether storing the object changes neither its own answer nor another. Only the storage refuses a `resourceVersion`,
+/// or an object for its size.
+fn need_not_be_stored(object: &Value) -> bool {
+    INDEPENDENT_KINDS.iter().any(|kind| object["kind"] == *kind)
+        && !takes_node_ports(object)
+        && object["metadata"]["resourceVersion"].is_null()
+        && object.to_string().len() < LARGE
 }
 
 async fn discover(access: &Access) -> Result<Discovery, Error> {
@@ -95,9 +127,14 @@ fn assumed_objects(objects: &[Value]) -> Vec<Value> {
     };
     let has_classes = objects.iter().any(|object| object["kind"] == "RuntimeClass");
     let classes = named("/spec/runtimeClassName").into_iter().filter(|_| !has_classes).map(class);
-    let is_defined =
-        |name: &&str| objects.iter().any(|object| object["kind"] == "Namespace" && object["metadata"]["name"] == *name);
-    named("/metadata/namespace").into_iter().filter(|name| !is_defined(name)).map(namespace).chain(classes).collect()
+    let defined = objects.iter().filter(|object| object["kind"] == "Namespace");
+    let defined: BTreeSet<&str> = defined.filter_map(|object| object["metadata"]["name"].as_str()).collect();
+    named("/metadata/namespace")
+        .into_iter()
+        .filter(|name| !defined.contains(name))
+        .map(namespace)
+        .chain(classes)
+        .collect()
 }
 
 /// A copy of a Service without the fields whose validity depends on a cluster's address ranges.
@@ -149,7 +186,9 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
         return Ok(define(access, &url, object).await?.map_or(Ok(Value::Null), Err));
     }
     let object = if (version, kind) == ("v1", "Service") { &for_any_network(object) } else { object };
-    match send(access, http::Method::POST, &url, object, DRY_RUN_KINDS.contains(&kind)).await? {
+    match send(access, http::Method::POST, &url, object, DRY_RUN_KINDS.contains(&kind) || need_not_be_stored(object))
+        .await?
+    {
         // The namespace exists already, as built-in ones do. Update it, so that Pod Security Admission validates and
         // enforces its labels.
         Err((409, _)) if kind == "Namespace" => {
@@ -208,6 +247,20 @@ mod tests {
         let assumed_objects =
             assumed_objects(&[json!({"kind": "Namespace", "metadata": {"name": "own"}}), pod("own"), pod("other")]);
         assert_eq!(assumed_objects.iter().map(|object| &object["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
+    }
+
+    #[test]
+    fn an_object_is_stored_if_that_may_change_an_answer() {
+        for (object, is_stored) in [
+            (json!({"kind": "Deployment"}), false),
+            (json!({"kind": "Service", "spec": {"type": "ClusterIP"}}), false),
+            (json!({"kind": "Service", "spec": {"type": "NodePort"}}), true),
+            (json!({"kind": "ServiceAccount"}), true),
+            (json!({"kind": "Deployment", "metadata": {"resourceVersion": "7"}}), true),
+            (json!({"kind": "Job", "spec": "x".repeat(LARGE)}), true),
+        ] {
+            assert_eq!(!need_not_be_stored(&object), is_stored, "{}", object["kind"]);
+        }
     }
 
     #[test]

@@ -149,7 +149,7 @@ impl System {
         let all = Manifest::rendered(self.known_objects());
         let manifests = Manifests::new(&all);
         replacement::check(&manifests).map_err(Error::input)?;
-        let Some(service) = replacement::services(&manifests).pop().filter(|_| !is_simulated) else { return Ok(()) };
+        let Some(service) = manifests.replacements().last().filter(|_| !is_simulated) else { return Ok(()) };
         let hosts = replacement::hosts(&service.object).join(", ");
         let name = service.name();
         Err(Error::input(format!(

@@ -227,7 +227,10 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     contract.overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
     contract.origin.twins = units.iter().flat_map(|unit| gauntlet_lint::twins::definitions(&unit.manifests)).collect();
     let mut system = System::new(contract, PathBuf::new(), overlay, None);
-    let errors = gauntlet_lint::errors(&Manifests::new(&manifests));
+    // Only an object that states no namespace can have been meant for that of another object.
+    let states_namespace = |is_stated| manifests.iter().any(|found| found.stated_namespace().is_some() == is_stated);
+    let is_mixed = states_namespace(true) && states_namespace(false);
+    let errors = if is_mixed { gauntlet_lint::errors(&Manifests::new(&manifests)) } else { vec![] };
     let suggested = namespace::suggested(errors.iter().map(|error| &error.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
     let input = |unit: Unit| {

@@ -54,7 +54,13 @@ impl Place {
 
     /// The template; null if the object has none there.
     pub fn template(self, object: &Value) -> &Value {
-        object.pointer(self.path()).unwrap_or(&Value::Null)
+        // Rules ask for this very often, and parsing a pointer costs more than following it.
+        match self {
+            Self::CronJob => &object["spec"]["jobTemplate"]["spec"]["template"],
+            Self::ScaledJob => &object["spec"]["jobTargetRef"]["template"],
+            Self::Controller => &object["spec"]["template"],
+            Self::Pod => object,
+        }
     }
 }
 

@@ -11,11 +11,6 @@ use gauntlet_api_formats::replacement::closeness;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The Services that replace a host.
-pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
-    manifests.replacements().to_vec()
-}
-
 /// The Service that replaces this external host name.
 pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
     let covering =
@@ -81,7 +76,7 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     let user_policies: Vec<&Manifest> =
         manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
     let mut specs = Vec::new();
-    for service in services(manifests) {
+    for service in manifests.replacements() {
         let pods = json!({"matchLabels": service.object["spec"]["selector"]});
         if user_policies.iter().any(|policy| policy.namespace() == service.namespace()) {
             specs.push((service.namespace(), json!({"podSelector": pods, "ingress": [{}], "egress": [{}]})));

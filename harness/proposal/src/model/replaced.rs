@@ -15,7 +15,7 @@ findings! {
 /// Adds the NetworkPolicies for Services that answer in place of external hosts, and remarks on what is then not
 /// tested.
 pub(super) fn add(model: &mut Model, manifests: &Manifests<'_>) {
-    for replacement_service in replacement::services(manifests) {
+    for replacement_service in manifests.replacements() {
         let service = format!("{}/{}", replacement_service.namespace(), replacement_service.name());
         model.remarks.push(HostsReplaced { service, hosts: replacement::hosts(&replacement_service.object) }.into());
     }
