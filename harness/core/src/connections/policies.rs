@@ -98,6 +98,10 @@ impl Policies {
                 items.push(object.clone());
             }
         }
+        Self::new(items, namespaces)
+    }
+
+    fn new(items: Vec<Value>, namespaces: BTreeMap<String, Labels>) -> Self {
         let selector = |policy: &Value| LabelSelector::from_manifest(&policy["spec"]["podSelector"]);
         let selectors = SelectorIndex::new(items.iter().map(|policy| (namespace(policy), selector(policy))));
         Self { items, selectors, namespaces }

@@ -15,7 +15,7 @@ fn pod(namespace: &str, app: &str, address: &str) -> End {
 
 fn policies(items: Vec<Value>) -> Policies {
     let named = |name: &str, team: &str| (name.to_owned(), [("team".to_owned(), team.to_owned())].into());
-    Policies { items, namespaces: [named("shop", "a"), named("other", "b")].into() }
+    Policies::new(items, [named("shop", "a"), named("other", "b")].into())
 }
 
 #[test]
