@@ -182,7 +182,7 @@ impl Failing<'_> {
     /// Whether the container may have failed for lack of a host that its pod has looked for. Programs also look for
     /// hosts that they can do without, for example to report their use.
     fn may_have_needed(&self, host: &str, is_service: &dyn Fn(&str) -> bool) -> bool {
-        let is_named = self.relevant.iter().any(|line| line.contains(host)) || self.symptoms.mentions(host);
+        let is_named = self.relevant.iter().any(|line| line.contains(host));
         let command = ["command", "args"].map(|field| self.container[field].to_string()).concat();
         match self.symptoms.symptom {
             Symptom::OutOfMemory | Symptom::Forbidden => false,
@@ -195,7 +195,9 @@ impl Failing<'_> {
             }
             Symptom::Broken => is_named || has_any(&command, &INSTALLS),
             Symptom::Schema => is_named,
-            Symptom::Other => is_named || command.contains(host) || has_any(&command, &INSTALLS),
+            Symptom::Other => {
+                is_named || self.symptoms.mentions(host) || command.contains(host) || has_any(&command, &INSTALLS)
+            }
         }
     }
 
