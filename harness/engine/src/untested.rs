@@ -1,6 +1,6 @@
 //! Records subjects, such as stores, that a scenario should test but cannot. Such a subject makes the scenario
-//! inconclusive, unless the user has declared it as an expected failure. Also decides about a whole scenario that applies
-//! but cannot run: only its name leaves it out.
+//! inconclusive, unless the user has declared it as an expected failure. Also decides about a whole scenario that
+//! applies but cannot run: only its name leaves it out.
 
 use crate::context::ResultContext;
 use gauntlet_core::built_in_check::COMPLETE;

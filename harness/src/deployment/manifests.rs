@@ -1,8 +1,8 @@
 //! Reads manifests from a kustomization, a Helm chart, a directory, a file or stdin, and records each object's source
 //! file.
 
+use super::manifest_files::{has_manifest_extension, has_manifests, is_hidden, is_hidden_setting};
 use super::near_misses;
-use super::repository::has_manifests;
 use gauntlet_cluster::chart::{self, Chart, Settings};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::tools::Tool;
@@ -14,7 +14,6 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use gauntlet_core::{Error, yaml};
 use gauntlet_experiments::custom::names::is_test_directory;
-use gauntlet_gitops::checkout::has_extension;
 use gauntlet_lint::twins;
 use gauntlet_systems::is_contract;
 use serde_json::{Value, json};
@@ -197,20 +196,6 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
             .hint("give the path of a kustomization, a Helm chart or manifests, such as deploy/production")),
         false => Ok(files),
     }
-}
-
-/// Whether a file is hidden and has no manifests, like `.gitlab-ci.yml`. Hidden manifests are read, as by `kubectl`.
-pub fn is_hidden_setting(file: &Path) -> bool {
-    is_hidden(file) && !(has_manifest_extension(file) && has_manifests(file))
-}
-
-fn is_hidden(path: &Path) -> bool {
-    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'))
-}
-
-/// Whether `kubectl` reads a file of this name when it is given the directory.
-pub(super) fn has_manifest_extension(file: &Path) -> bool {
-    has_extension(file, &["yaml", "yml", "json"])
 }
 
 /// Lists files recursively, except hidden directories and settings, the user's tests and Gauntlet's reports. Symlinks

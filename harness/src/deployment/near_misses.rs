@@ -1,7 +1,6 @@
 //! Names the files that look like a contract, a kustomization or manifests, but are not read because of their names.
 
-use super::manifests::has_manifest_extension;
-use super::repository::has_manifests;
+use super::manifest_files::{has_manifest_extension, has_manifests};
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::KUSTOMIZATIONS;
 use gauntlet_core::{Error, suggest};

@@ -136,7 +136,7 @@ fn a_fault_on_something_that_its_workload_lacks_is_bad_input() {
 }
 
 fn ordinary_spellings_are_read_and_near_misses_are_named() {
-    let test = "steps: [{wait: 0.5s}]";
+    let test = "steps: [{await-ready: {workload: web, within: 1.5m}}]";
     let place = Place::with_files(&[
         ("shop/System.yml", "overlays: {live: {path: deploy}}"),
         ("shop/deploy/.web.yaml", WEB),

@@ -1,7 +1,7 @@
 //! Finds and reads the user's tests for a deployment, including the manifest files that the tests refer to.
 
 use super::Test;
-use super::names::{is_test_directory, is_test_file, resembles_test_directory};
+use super::names::{DIRECTORY, is_test_directory, is_test_file, resembles_test_directory};
 use crate::schedule::{self, Schedule};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render;
@@ -10,9 +10,6 @@ use gauntlet_core::migration;
 use gauntlet_core::problem::Problem;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-
-/// The directory of tests, beside the manifests or the contract.
-pub const DIRECTORY: &str = "gauntlet-tests";
 
 /// The maximum length of a test's name, which becomes part of pod names.
 const LONGEST_NAME: usize = 40;

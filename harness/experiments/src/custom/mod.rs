@@ -17,7 +17,7 @@ use gauntlet_engine::{Plan, Scenario, any_of};
 use gauntlet_stores::driver::survey::may_be_replicated;
 
 findings! {
-    NoTests = "no-experiments" => format!("no test in {}/ is for this overlay", files::DIRECTORY);
+    NoTests = "no-experiments" => format!("no test in {}/ is for this overlay", names::DIRECTORY);
     NoSubject { experiment: String } = "no-subject"
         => format!("no store of this overlay fits the `forEach` of the experiment {experiment}");
 }

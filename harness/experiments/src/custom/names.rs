@@ -1,8 +1,10 @@
 //! Decides by their names which directories and files hold the user's tests, and which only come close.
 
-use super::files::DIRECTORY;
 use gauntlet_core::suggest;
 use std::path::Path;
+
+/// The directory of tests, beside the manifests or the contract.
+pub const DIRECTORY: &str = "gauntlet-tests";
 
 /// Whether this is [`DIRECTORY`] in an ordinary spelling: in any case, with any separator, or in the singular.
 pub fn is_test_directory(path: &Path) -> bool {

@@ -2,12 +2,14 @@
 //! deployable. Nothing is rendered here.
 
 use super::checkout::files_below;
-use crate::deployment::manifests::is_hidden_setting;
+use crate::deployment::manifest_files::{
+    has_key_with_prefix, is_hidden, is_hidden_setting, is_object, looks_like_manifests,
+};
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::references::local_paths;
 use gauntlet_cluster::render::{self, tools};
-use gauntlet_core::manifests::{Manifest, is_of_kubernetes, list, sops};
-use gauntlet_core::{Error, suggest, yaml};
+use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_core::{Error, yaml};
 use gauntlet_gitops::checkout::has_extension;
 use gauntlet_gitops::environments::USUAL_NAMES;
 use gauntlet_gitops::is_of_controller;
@@ -21,20 +23,6 @@ const SKIPPED: [&str; 3] = ["node_modules", "vendor", "testdata"];
 
 /// The hidden directories that are searched.
 const HIDDEN: [&str; 6] = [".argocd", ".deploy", ".flux", ".helm", ".k8s", ".kubernetes"];
-
-/// Prefixes of `apiVersion` in files that look like manifests, but configure a program and are never applied to a
-/// cluster.
-const NOT_FOR_CLUSTERS: [&str; 9] = [
-    "skaffold/",
-    "kustomize.config.k8s.io",
-    "builtin",
-    "kind.x-k8s.io",
-    "k3d.io",
-    "eksctl.io",
-    "kpt.dev",
-    "backstage.io",
-    "v1alpha1",
-];
 
 #[derive(Clone, PartialEq)]
 pub enum Form {
@@ -178,37 +166,6 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
 }
 
-/// Whether a text appears to contain Kubernetes objects, even if it is not valid YAML.
-pub fn looks_like_manifests(text: &str) -> bool {
-    ["apiVersion", "kind", "metadata"].iter().all(|key| has_key_with_prefix(text, key, ""))
-        || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
-}
-
-/// Whether a file has Kubernetes objects, or a syntax error in what appear to be some.
-pub fn has_manifests(file: &Path) -> bool {
-    let Ok(text) = gauntlet_confinement::text_of(file) else { return false };
-    match yaml::parse_all("", &text) {
-        Ok(documents) => documents.iter().any(is_object),
-        Err(_) => looks_like_manifests(&text),
-    }
-}
-
-/// Whether a document is meant for a cluster. False for a fully encrypted document, whose kind cannot be read.
-fn is_object(document: &Value) -> bool {
-    let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
-    let is_not_for_cluster =
-        sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
-    // A document that lacks `metadata` still counts as an object if it has `spec`, `data` or a misspelling of
-    // `metadata`. This excludes configuration files, such as a kubeconfig or an audit policy, which have a `kind` but
-    // none of these keys.
-    let is_object_key =
-        |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
-    let lacks_metadata = ![version, kind].contains(&"")
-        && version.split_once('/').map_or(version == "v1", |(group, _)| is_of_kubernetes(group))
-        && document.as_object().is_some_and(|fields| fields.keys().any(is_object_key));
-    [version, kind] != ["", ""] && (document.get("metadata").is_some() || lacks_metadata) && !is_not_for_cluster
-}
-
 /// The directories that a chart depends on by `file://`, at any depth and with links resolved.
 pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
@@ -291,12 +248,6 @@ fn has_argo_application(text: &str) -> bool {
     has_key_with_prefix(text, "apiVersion", "argoproj.io/") && has_key_with_prefix(text, "kind", "Application")
 }
 
-/// Whether YAML, JSON or a template contains `key` with a value that begins with `start`.
-fn has_key_with_prefix(text: &str, key: &str, start: &str) -> bool {
-    let mut values = text.split(key).skip(1).filter_map(|rest| rest.trim_start_matches(['"', ' ']).strip_prefix(':'));
-    values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))
-}
-
 /// Whether the search for candidates enters a directory. It skips most hidden directories, vendored code, test data,
 /// build output, and Gauntlet's own reports, mutants and proposed contracts.
 fn is_searched(directory: &Path) -> bool {
@@ -306,10 +257,6 @@ fn is_searched(directory: &Path) -> bool {
     let is_proposed = directory.ends_with("gauntlet") && !contracts_in(directory).is_empty();
     let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| directory.join(mark).exists());
     is_among(&HIDDEN) || !(is_hidden(directory) || is_among(&SKIPPED) || has_mutants || is_generated)
-}
-
-fn is_hidden(path: &Path) -> bool {
-    path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'))
 }
 
 fn is_yaml(file: &Path) -> bool {

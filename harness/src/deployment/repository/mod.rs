@@ -16,7 +16,6 @@ mod roots;
 #[cfg(test)]
 mod tests;
 
-pub use candidates::has_manifests;
 pub use gauntlet_gitops::{NotRead, Tool, Unknown};
 
 use super::manifests::{Read, STANDARD_INPUT, relative};

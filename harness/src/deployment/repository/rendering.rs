@@ -1,9 +1,10 @@
 //! Renders overlays and the sources of applications, from files inside of the repository.
 
-use super::candidates::{Candidate, Form, local_subcharts, looks_like_manifests};
+use super::candidates::{Candidate, Form, local_subcharts};
 use super::checkout::Directory;
 use super::{Content, NotRead, Options};
 use crate::deployment::ensure_renderer;
+use crate::deployment::manifest_files::looks_like_manifests;
 use crate::deployment::manifests::{self, relative, taken_origin};
 use gauntlet_cluster::chart::{self, Settings, hooks};
 use gauntlet_cluster::host;
