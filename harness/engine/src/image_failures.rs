@@ -30,15 +30,17 @@ const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no
 const COMMAND_ABSENT: [&str; 3] = ["not found", "env: ", "exec"];
 
 /// Fragments of log lines, in lower case, for errors that the deployment causes with any version of the program.
-const VERSION_INDEPENDENT_ERRORS: [&str; 13] = [
+const VERSION_INDEPENDENT_ERRORS: [&str; 15] = [
     "address already in use",
     "authentication failed",
     "connection refused",
     "could not create any tcp/ip sockets",
+    "does not use a volume",
     "failed listening on port",
     "is not empty",
     "lock file",
     "name or service not known",
+    "needs pg_upgrade",
     "no space left",
     "no such file or directory",
     "operation not permitted",

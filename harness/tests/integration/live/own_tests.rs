@@ -46,7 +46,7 @@ fn a_test_without_its_program_is_inconclusive_unless_the_contract_names_it() {
     live_test::require_root();
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, spec: {terminationGracePeriodSeconds: 0, \
                containers: [{name: idle, image: busybox, command: [sleep, '600']}]}}";
-    let test = "{needs: {programs: [no-such-program]}, steps: [{wait: 1s}]}";
+    let test = "{needs: {programs: [no-such-program]}, steps: [{assert: {resource: {kind: Pod}}}]}";
     let contract = "overlays: {live: {path: pod.yaml}}\n\
                     expectedFailures: [{promise: coverage.complete, subject: accepted, reason: only on Fridays}]";
     let place = Place::with_files(&[
