@@ -39,6 +39,8 @@ fn main() -> std::process::ExitCode {
         return exit;
     }
     let _ = rustls::crypto::ring::default_provider().install_default();
+    // Gauntlet asks git which files of this checkout it ignores.
+    live_test::programs::ensure("git").expect("git is needed");
     live_test::run([
         systems::tests(),
         experiments::tests(),
