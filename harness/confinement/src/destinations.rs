@@ -21,7 +21,7 @@ pub(crate) const NOT_PUBLIC: [(&str, &str); 15] = [
     ("192.168.0.0/16", "private"),
     ("fc00::/7", "private"),
     ("fec0::/10", "private"),
-    // The shared address space of carriers and VPNs, and the range of protocol assignments. Clouds serve metadata there.
+    // The ranges of carriers and VPNs, and of protocol assignments. Clouds serve metadata there.
     ("100.64.0.0/10", "private"),
     ("192.0.0.0/24", "private"),
     // Azure's host, as its virtual machines reach it.
@@ -142,9 +142,14 @@ impl Destinations {
         false
     }
 
-    /// The error that names the last refused address, if the user could allow it.
-    pub fn refusal(&self) -> Option<Error> {
-        let address = self.refused.last()?;
+    /// The error that names the refused address of which a failed program's `complaint` speaks. A program may also try
+    /// an address without needing it, as Helm does that of a default API server.
+    pub fn refusal(&self, complaint: &str) -> Option<Error> {
+        // Go names the address. git and ssh name the host as it was written, and the port.
+        let is_named = |address: &&SocketAddr| {
+            complaint.contains(&address.to_string()) || complaint.contains(&format!(" port {}", address.port()))
+        };
+        let address = self.refused.iter().rfind(is_named)?;
         let kind = kind_of(address.ip())?;
         let message = format!("it fetches from {address}, which is withheld because it is a {kind} address");
         Some(
@@ -209,13 +214,16 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_forgotten_if_the_other_address_of_a_name_works() {
+    fn a_refusal_counts_if_the_program_complains_of_it_and_no_other_address_of_the_name_worked() {
         let mut destinations = destinations(&["127.0.0.1:8080"]);
         for address in ["10.0.0.7:53", "[::1]:8080", "127.0.0.1:8080"] {
             destinations.admit(address.parse().unwrap());
         }
-        assert_eq!(destinations.refusal(), None);
+        assert_eq!(destinations.refusal("dial tcp [::1]:8080"), None);
         destinations.admit("10.0.0.7:80".parse().unwrap());
-        assert!(destinations.refusal().unwrap().hints[0].contains("--allow-fetch 10.0.0.7:80"));
+        assert_eq!(destinations.refusal("a template fails"), None);
+        assert!(
+            destinations.refusal("connect to host git port 80").unwrap().hints[0].contains("--allow-fetch 10.0.0.7:80")
+        );
     }
 }

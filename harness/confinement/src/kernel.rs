@@ -12,7 +12,8 @@ use std::sync::Once;
 /// enforce such a rule, so the port number does not matter.
 pub const ONE_PORT: Network = Network::Port(0);
 
-const NO_SUPERVISION: &str = "does not let Gauntlet supervise connections (seccomp, Linux 5.7), so it cannot keep programs from private addresses";
+const NO_SUPERVISION: &str = "does not let Gauntlet supervise connections (seccomp, Linux 5.7), \
+                              so it cannot keep programs from private addresses";
 
 /// What the kernel lacks to confine a program whose connections are supervised.
 fn lacking_for_connections() -> Option<&'static str> {

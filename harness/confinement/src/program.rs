@@ -131,9 +131,9 @@ impl Confined {
         self
     }
 
-    /// The error that names an address which the program was not allowed to download from, if there is one.
-    pub fn refused_download(&self) -> Option<Error> {
-        self.destinations.lock().refusal()
+    /// The error that names a refused download, if the program's `complaint` is about one.
+    pub fn refused_download(&self, complaint: &str) -> Option<Error> {
+        self.destinations.lock().refusal(complaint)
     }
 
     /// Lets the program connect to one TCP port on 127.0.0.1.
@@ -200,7 +200,7 @@ impl Confined {
     /// Runs the program to completion, or kills it when it exceeds the limit of time, memory or output.
     ///
     /// # Errors
-    /// The program could not be started, or its output cannot be read, or it has failed after a
+    /// The program could not be started, or its output cannot be read, or it has failed because of a
     /// [refused download](Self::refused_download).
     pub async fn output(
         &self,
@@ -209,10 +209,14 @@ impl Confined {
         let mut command = self.command()?;
         command.args(arguments);
         let ended = LIMITS.output(command).await.with_context(|| format!("cannot run {}", self.name))?;
-        match (ended, self.refused_download()) {
-            (Ok(output), Some(refusal)) if !output.status.success() => Err(refusal),
-            (ended, _) => Ok(ended),
+        // Helm reports a repository that it cannot reach on standard output.
+        if let Ok(Output { status, stdout, stderr }) = &ended
+            && !status.success()
+            && let Some(refusal) = self.refused_download(&String::from_utf8_lossy(&[&stdout[..], stderr].concat()))
+        {
+            return Err(refusal);
         }
+        Ok(ended)
     }
 }
 

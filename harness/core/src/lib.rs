@@ -111,3 +111,6 @@ pub use run::{ExitCode, RunId};
 pub use scenario::{Info, Selection};
 pub use seed::Seed;
 pub use verdict::{Control, FaultRecord, Observations, Verdict};
+
+/// The placeholder for a redacted value.
+pub const REDACTED: &str = "REDACTED";

@@ -10,8 +10,8 @@ use std::path::Path;
 /// uses a mutant, the digest of the rendered manifests identifies that mutant.
 const MUTANTS: &str = "mutants";
 
-/// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants, files
-/// that git ignores and the report directories of earlier runs are left out.
+/// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants,
+/// files that git ignores and the report directories of earlier runs are left out.
 ///
 /// # Errors
 /// The directory cannot be read.

@@ -41,6 +41,7 @@ mod view;
 mod vocabulary;
 mod withheld;
 
+pub use crate::REDACTED;
 use crate::contract::Contract;
 use crate::event::Record;
 use known::Known;
@@ -51,9 +52,6 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
-
-/// The placeholder for a redacted value.
-pub const REDACTED: &str = "REDACTED";
 
 /// Redacts the secrets of a run. Clones share the known values.
 ///

@@ -130,8 +130,11 @@ fn entries(fields: &mut Map<String, Value>, place: Place, visit: &mut Visit<'_>)
     // The program is often in `command` and its arguments in `args`.
     let lists = ["command", "args"].into_iter().filter_map(|field| fields.get(field)?.as_array());
     let command = names::Command::from_line(&lists.flatten().filter_map(Value::as_str).collect::<Vec<_>>());
+    let refers_to_remote = fields.contains_key("remoteRef");
     for (name, value) in fields {
         match (name.as_str(), value, &variable) {
+            // In an ExternalSecret, this is the name of a key of the Secret that it creates.
+            ("secretKey", Value::String(key), _) if refers_to_remote => visit(Place::Field, "name", key),
             ("value", value, Some(variable)) => within(value, Place::Setting, variable, visit),
             ("command", Value::Array(list), _) => {
                 let is_program = list.first().and_then(Value::as_str).is_some_and(|word| !word.contains([' ', '=']));

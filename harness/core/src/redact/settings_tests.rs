@@ -223,3 +223,21 @@ proptest! {
         prop_assert_eq!(joined, letters(&argument));
     }
 }
+
+#[test]
+fn the_name_of_an_external_secrets_key_stays_and_a_secret_key_does_not() {
+    let redactor = Redactor::default();
+    let entry = json!({"secretKey": "api-token", "remoteRef": {"key": "shop/payments"}});
+    redactor.learn([
+        &json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "spec": {"data": [entry]}}),
+        &json!({"apiVersion": "example.com/v1", "kind": "Bucket", "spec": {"secretKey": "gooseberry"}}),
+    ]);
+    assert_eq!(redactor.values("it has only api-token, gooseberry"), "it has only api-token, REDACTED");
+}
+
+#[test]
+fn a_value_is_found_without_the_character_that_yaml_takes_for_syntax() {
+    let redactor = Redactor::default();
+    redactor.learn_chart(&[], [&"word=*gooseberry".to_owned()]);
+    assert_eq!(redactor.text("unknown anchor 'gooseberry' referenced"), "unknown anchor 'REDACTED' referenced");
+}

@@ -114,6 +114,8 @@ pub fn searched(value: &str) -> Vec<&str> {
             searched.extend((!records.is_empty()).then_some(value));
         }
     }
+    // A YAML parser takes such a first character for syntax, and its error quotes the rest.
+    searched.extend(value.strip_prefix(['*', '&', '!']));
     let separators = [':', '/', '@', ',', ';', '?', '&', '|', '(', ')', '[', ']', '{', '}', '"'];
     for field in records.into_iter().flat_map(|record| record.split(separators)) {
         let assigned = field.split_once('=').map(|(_, value)| value).filter(|value| !value.is_empty());

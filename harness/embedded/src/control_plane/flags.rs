@@ -71,6 +71,7 @@ pub(super) fn lone_api_server(at: SocketAddr) -> Vec<String> {
     any_api_server(
         at,
         "permit-port-sharing endpoint-reconciler-type=none anonymous-auth=false watch-cache=false
+        enable-priority-and-fairness=false max-requests-inflight=0 max-mutating-requests-inflight=0
         disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ServiceAccount",
     )
 }

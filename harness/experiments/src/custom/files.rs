@@ -50,7 +50,7 @@ fn directories_in(parent: &Path) -> Vec<PathBuf> {
         let has_tests = || gauntlet_confinement::entries(&path).unwrap_or_default().iter().any(|file| has_steps(file));
         if path.ends_with(DIRECTORY) {
             directories.push(path);
-        } else if is_test_directory(&path) && has_tests() {
+        } else if is_test_directory(&path) {
             notice(format!("reading the tests in {}", path.display()));
             directories.push(path);
         } else if resembles_test_directory(&path) && has_tests() {
@@ -62,8 +62,7 @@ fn directories_in(parent: &Path) -> Vec<PathBuf> {
 
 /// Whether a file appears to be a test, whatever its name.
 fn has_steps(file: &Path) -> bool {
-    let has_key = |line: &str| line.trim_start_matches([' ', '-', '{', '"']).replace('"', "").starts_with("steps:");
-    gauntlet_confinement::text_of(file).is_ok_and(|text| text.lines().any(has_key))
+    gauntlet_confinement::text_of(file).is_ok_and(|text| text.contains("steps:") || text.contains("\"steps\""))
 }
 
 /// Reads the test in this file. If the file has one experiment, the test takes that experiment's name. Otherwise the

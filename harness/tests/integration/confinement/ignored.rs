@@ -30,7 +30,11 @@ fn assert_withheld(output: &str, path: &str) {
 fn kustomize_reads_an_ignored_file_only_if_it_is_tracked_or_allowed() {
     let variables = format!("text={CANARY}");
     let files = [("kustomization.yaml", PRINTS_ENV), ("pod.yaml", &pod("unset")), (".env", &variables)];
-    for rule in ["echo .env > .gitignore", "mkdir -p .git/info; echo .env > .git/info/exclude"] {
+    for rule in [
+        "echo .env > .gitignore",
+        "rm .git/HEAD; echo .env > .gitignore",
+        "mkdir -p .git/info; echo .env > .git/info/exclude",
+    ] {
         let checkout = git_checkout(&files, rule);
         let output = checkout.output(LINT);
         assert_withheld(&output, ".env");
@@ -91,10 +95,16 @@ fn fetched_charts_are_read_although_git_ignores_them() {
         ("db/Chart.yaml", "{apiVersion: v2, name: db, version: 1.0.0}"),
         ("db/templates/pod.yaml", &pod("fetched")),
     ];
-    for script in ["tar czf charts/db-1.0.0.tgz db; rm -r db", "mv db charts"] {
-        let output = git_checkout(&files, &format!("echo charts > .gitignore; mkdir charts; {script}")).output(LINT);
+    let lint =
+        |script: &str| git_checkout(&files, &format!("echo charts > .gitignore; mkdir charts; {script}")).output(LINT);
+    for script in [
+        "tar czf charts/db-1.0.0.tgz db; rm -r db",
+        "mv db charts; rm Chart.yaml; touch charts/db/values.yaml; echo 'helmCharts: [{name: db}]' > kustomization.yaml",
+    ] {
+        let output = lint(script);
         assert!(output.contains("ConfigMap fetched") && !output.contains(WITHHELD), "{output}");
     }
+    assert_withheld(&lint("mv db charts"), "charts/db");
 }
 
 fn without_git_a_checkout_with_rules_needs_the_users_word() {

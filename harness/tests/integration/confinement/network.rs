@@ -137,6 +137,19 @@ fn a_proxy_fetches_public_names_but_no_private_address() {
     assert!(lint("bases.example").contains("ConfigMap fetched"));
 }
 
+fn an_error_of_a_template_is_not_blamed_on_an_address_that_helm_has_tried() {
+    let checkout = Checkout::new(&[
+        ("kustomization.yaml", "helmCharts: [{name: db}]"),
+        ("charts/db/Chart.yaml", "{apiVersion: v2, name: db, version: 1.0.0}"),
+        ("charts/db/values.yaml", "{}"),
+        ("charts/db/templates/pod.yaml", "{{ fail \"set the domain\" }}"),
+    ]);
+    releases::kubectl();
+    releases::helm();
+    let output = output_of(checkout.command(LINT).env_remove(DOWNLOADS));
+    assert!(output.contains("set the domain") && !output.contains("--allow-fetch"), "{output}");
+}
+
 fn a_private_chart_is_fetched_with_credentials_that_no_renderer_can_read() {
     releases::helm();
     let url = format!("{}/private", Server::start().url);
@@ -162,6 +175,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_renderer_reaches_loopback_only_with_downloads_and_the_users_word,
         no_spelling_or_redirect_leads_to_a_server_that_is_not_allowed,
         a_proxy_fetches_public_names_but_no_private_address,
+        an_error_of_a_template_is_not_blamed_on_an_address_that_helm_has_tried,
         a_private_chart_is_fetched_with_credentials_that_no_renderer_can_read,
     ]
 }

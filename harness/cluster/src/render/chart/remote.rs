@@ -5,6 +5,7 @@ use super::credentials::{self, url_of};
 use super::{CHART, only_file, output};
 use crate::render::{NotRendered, downloads};
 use gauntlet_confinement::Confined;
+use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use serde_json::json;
 use std::ffi::OsString;
@@ -48,7 +49,7 @@ impl Remote<'_> {
         let helm = writable.into_iter().fold(helm, Confined::writing);
         std::fs::create_dir(helm.directory().join("archive")).with_context(|| "cannot create a temporary directory")?;
         arguments.extend(["--".into(), name.into()]);
-        output(&helm, arguments).await.map_err(|error| self.failure(&helm, &error.message))?;
+        output(&helm, arguments).await.map_err(|error| self.failure(&helm, &error))?;
         Ok(helm)
     }
 
@@ -59,19 +60,17 @@ impl Remote<'_> {
         let parent = json!({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": [dependency]});
         helm.write(&format!("parent/{CHART}"), parent.to_string())?;
         let updated = output(&helm, ["dependency", "update", "parent"].map(OsString::from).to_vec()).await;
-        updated.map_err(|error| {
-            // Helm reports an unreachable repository as a file that is missing from its cache.
-            let has_no_index = error.message.contains("no cached repository");
-            self.failure(&helm, if has_no_index { "the repository gives no index" } else { &error.message })
-        })?;
+        updated.map_err(|error| self.failure(&helm, &error))?;
         Ok(only_file(&helm, "parent/charts")?)
     }
 
-    fn failure(&self, helm: &Confined, why: &str) -> NotRendered {
-        match helm.refused_download() {
-            Some(refusal) => refusal.into(),
-            None => self.unavailable(why),
+    fn failure(&self, helm: &Confined, error: &Error) -> NotRendered {
+        if let Some(refusal) = helm.refused_download(&error.message) {
+            return refusal.into();
         }
+        // Helm reports an unreachable repository as a file that is missing from its cache.
+        let has_no_index = error.message.contains("no cached repository");
+        self.unavailable(if has_no_index { "the repository gives no index" } else { &error.message })
     }
 
     fn unavailable(&self, why: &str) -> NotRendered {

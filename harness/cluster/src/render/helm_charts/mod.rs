@@ -46,6 +46,9 @@ pub(super) async fn run(
     // `helm.sh` reports why Helm failed by writing files with the names below.
     let read_note = |name: &str| kustomize.read(Path::new(name)).ok().map(|text| with_original_paths(&text));
     let error = read_note("refusal").or_else(|| read_note("error")).map(|text| chart::message(text.as_bytes()));
+    if let Some(refusal) = error.as_ref().and_then(|why| kustomize.refused_download(why)) {
+        return Err(failed(refusal).into());
+    }
     match (error, read_note("unavailable")) {
         (Some(why), Some(chart)) => Err(downloads::unavailable(&format!("the chart `{chart}`"), &why)),
         (Some(why), None) => Err(failed(Error::input(why)).into()),

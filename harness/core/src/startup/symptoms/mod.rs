@@ -14,7 +14,7 @@ mod tests;
 
 pub use lines::{exit_reason, final_error};
 
-use crate::redact::REDACTED;
+use crate::REDACTED;
 
 /// The exit code of a program that ended with `SIGSEGV`.
 const SEGMENTATION_FAULT: i32 = 139;
