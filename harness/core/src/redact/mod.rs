@@ -50,7 +50,7 @@ use regex::Regex;
 use serde_json::Value;
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock};
 
 /// Redacts the secrets of a run. Clones share the known values.
@@ -100,6 +100,15 @@ impl Redactor {
     /// Adds the credentials that are written out in the contract's requests to the known values.
     pub fn learn_requests(&self, contract: &Contract) {
         self.add(requests::credentials(contract));
+    }
+
+    /// Learns the values in the query and the headers of a request that a test sends.
+    pub fn learn_request(&self, url: &str, headers: &BTreeMap<String, String>) {
+        let mut learned = Learned::default();
+        let parameters = url.split(['?', '&']).skip(1).filter_map(|parameter| parameter.split_once('='));
+        parameters.for_each(|(name, value)| learned.setting(name, value));
+        headers.iter().for_each(|(name, value)| learned.setting(name, value));
+        self.add(learned);
     }
 
     /// Adds passwords and keys that were found in settings to the known values.

@@ -241,3 +241,11 @@ fn a_value_is_found_without_the_character_that_yaml_takes_for_syntax() {
     redactor.learn_chart(&[], [&"word=*gooseberry".to_owned()]);
     assert_eq!(redactor.text("unknown anchor 'gooseberry' referenced"), "unknown anchor 'REDACTED' referenced");
 }
+
+#[test]
+fn the_values_of_a_request_are_found_also_behind_a_short_option() {
+    let redactor = Redactor::default();
+    redactor.learn_request("http://web/orders?k=gooseberry", &[("X-Api".to_owned(), "elderflower".to_owned())].into());
+    let text = "GET /orders?k=gooseberry, mysql -pelderflower, wild-selderflower";
+    assert_eq!(redactor.values(text), "GET /orders?k=REDACTED, mysql -pREDACTED, wild-selderflower");
+}

@@ -76,5 +76,8 @@ fn is_searched(value: &str, public: &Public) -> bool {
 fn is_whole_word(text: &[u8], span: &Span) -> bool {
     let is_letter = |at: usize| text.get(at).is_some_and(u8::is_ascii_alphanumeric);
     let is_joined = |at: usize| at > 0 && is_letter(at - 1) && is_letter(at);
-    !is_joined(span.start) && !is_joined(span.end)
+    // A value may be attached to a short option, as in `-pVALUE`.
+    let follows_option =
+        span.start >= 2 && text[span.start - 2] == b'-' && (span.start == 2 || !is_letter(span.start - 3));
+    (follows_option || !is_joined(span.start)) && !is_joined(span.end)
 }

@@ -8,6 +8,9 @@ use gauntlet_core::contract::workload::ImageSource;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Labels that only name the release. On an object itself, unlike on its pod template, they change nothing that runs.
+const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "app.kubernetes.io/version", "chart"];
+
 /// A field of a release: the name of its object, and its JSON pointer.
 pub type Field = (String, String);
 
@@ -38,6 +41,9 @@ impl Difference {
         let mut objects = BTreeSet::new();
         for field in changed(&old, &new).difference(random) {
             let (object, pointer) = field;
+            if pointer.strip_prefix("/metadata/labels/").is_some_and(|label| VERSION_LABELS.contains(&label)) {
+                continue;
+            }
             let texts = old.get(field).and_then(|old| old.as_str()).zip(new.get(field).and_then(|new| new.as_str()));
             if let Some((old, new)) = texts.filter(|_| is_image(pointer)) {
                 images.insert(format!("{old} to {new}"));
@@ -122,6 +128,18 @@ mod tests {
         let difference = Difference::new(&old, &new, &BTreeSet::new(), |_| true);
         assert_eq!(difference.images, ["shop:1 to shop:2"]);
         assert_eq!(difference.objects, ["Job purge (removed)", "Job seed", "Job warm (new)"]);
+    }
+
+    #[test]
+    fn a_new_version_label_is_a_difference_only_if_it_replaces_pods() {
+        let web = |own: &str, of_pods: &str| {
+            let template = json!({"metadata": {"labels": {"helm.sh/chart": of_pods}}});
+            let metadata = json!({"name": "web", "labels": {"helm.sh/chart": own}});
+            [json!({"kind": "Deployment", "metadata": metadata, "spec": {"template": template}})]
+        };
+        for (new, is_empty) in [(web("2", "1"), true), (web("2", "2"), false)] {
+            assert_eq!(Difference::new(&web("1", "1"), &new, &BTreeSet::new(), |_| true).is_empty(), is_empty);
+        }
     }
 
     #[test]

@@ -52,6 +52,7 @@ impl Run<'_, '_> {
     /// An error occurred while running the clients or the faults. The engine heals any faults that are still in place.
     pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
         let Self { experiment, entry, .. } = self;
+        learn_requests(experiment.ctx, entry);
         let announcer = Announcer::default();
         let hit_workloads =
             steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
@@ -248,11 +249,21 @@ fn drained_node(step: &Step) -> Option<String> {
     <[String; 1]>::try_from(nodes::named_in(step)).ok().filter(|_| is_drain).map(|[node]| node)
 }
 
+/// Keeps the credentials of an experiment's requests out of the reports.
+fn learn_requests(ctx: &ScenarioContext, entry: &Schedule) {
+    for action in entry.actions() {
+        if let Action::Http(http) = &action.value {
+            ctx.redactor.learn_request(&http.url, &http.headers.clone().unwrap_or_default());
+        }
+    }
+}
+
 /// Writes an experiment into the scenario's directory, for a replay.
 ///
 /// # Errors
 /// The file cannot be written.
 pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
+    learn_requests(ctx, replay);
     let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug()));
     let mut text = ctx.redactor.values(&schedule::print(replay, &ctx.redactor));
     if text.contains(REDACTED) {

@@ -54,9 +54,10 @@ fn a_test_without_its_program_is_inconclusive_unless_the_contract_names_it() {
         ("pod.yaml", pod),
         ("gauntlet-tests/accepted.yaml", test),
         ("gauntlet-tests/wanted.yaml", test),
+        ("gauntlet-tests/wrapped.yaml", "steps: [{run: {command: [sh, -c, no-such-program]}}]"),
     ]);
-    let ended = place.gauntlet(&["run", ".", "--only", "accept,want", "--parallel", "1"]);
-    assert_says(&ended, 3, &["--skip wanted", "only on Fridays", "1 inconclusive, 1 skipped"]);
+    let ended = place.gauntlet(&["run", ".", "--only", "accept,want,wrap", "--allow-run", "--parallel", "1"]);
+    assert_says(&ended, 3, &["--skip wanted", "only on Fridays", "exit code 127", "2 inconclusive, 1 skipped"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -33,6 +33,9 @@ use std::time::Duration;
 /// The file in the scenario's directory that has the whole output of all commands.
 const LOG: &str = "commands.log";
 
+/// The exit code with which a shell or `env` reports that it cannot find a program.
+const NOT_FOUND: i32 = 127;
+
 /// How many of the last lines of a command's output appear in the result.
 const SHOWN_LINES: usize = 20;
 const MAX_SHOWN_LINE_LENGTH: usize = 400;
@@ -141,6 +144,12 @@ pub(super) async fn run(
                 HumanDuration(retry_limits.timeout),
                 tail(&output)
             )));
+        }
+        let expects_not_found = expected.is_some_and(|expected| expected.exit_code == Some(json!(NOT_FOUND)));
+        if output.code == NOT_FOUND && !expects_not_found {
+            let message =
+                format!("the command needs a program that this machine lacks (exit code 127){}", tail(&output));
+            return Err(Error::harness(message).hint("install the program, or leave the test out with --skip"));
         }
         Ok(judge(expected, &output, &ctx.redactor))
     };
