@@ -184,9 +184,12 @@ pub async fn empty(
         let mut granted = BTreeSet::new();
         let mut changes = view.changes();
         view.complete().await;
+        let at_start = pods_to_evict(&view.snapshot().pods, node);
         loop {
             changes.mark_unchanged();
-            let left = pods_to_evict(&view.snapshot().pods, node);
+            let mut left = pods_to_evict(&view.snapshot().pods, node);
+            // `kubectl drain` lists the pods once, so it does not evict a replacement that returns to the node.
+            left.retain(|pod| !tolerates_cordon(pod) || at_start.iter().any(|first| first.uid() == pod.uid()));
             if left.is_empty() {
                 return Ok(None);
             }
@@ -225,6 +228,14 @@ pub fn pods_to_evict(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync:
     let belongs_to_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
     let stays = |pod: &Pod| belongs_to_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);
     pods.iter().filter(is_on_node).filter(|pod| !stays(pod)).cloned().collect()
+}
+
+/// Whether the scheduler may place the pod on a cordoned node.
+fn tolerates_cordon(pod: &Pod) -> bool {
+    pod.spec.iter().flat_map(|spec| spec.tolerations.iter().flatten()).any(|toleration| {
+        matches!(toleration.key.as_deref().unwrap_or_default(), "" | "node.kubernetes.io/unschedulable")
+            && matches!(toleration.effect.as_deref().unwrap_or_default(), "" | "NoSchedule")
+    })
 }
 
 /// The annotation on mirror pods, which eviction cannot terminate (kubectl's drain, `mirrorPodFilter`).
@@ -323,6 +334,19 @@ mod tests {
         let pod = json!({"metadata": {"name": name, "ownerReferences": owner},
             "spec": {"nodeName": node, "containers": []}, "status": {"phase": phase}});
         Arc::new(serde_json::from_value(pod).unwrap())
+    }
+
+    #[test]
+    fn only_a_toleration_of_its_taint_lets_a_pod_return_to_a_cordoned_node() {
+        for (toleration, expected) in [
+            (json!({"operator": "Exists"}), true),
+            (json!({"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}), true),
+            (json!({"operator": "Exists", "effect": "NoExecute"}), false),
+            (json!({"key": "gpu", "operator": "Exists"}), false),
+        ] {
+            let pod = json!({"spec": {"containers": [], "tolerations": [toleration]}});
+            assert_eq!(tolerates_cordon(&serde_json::from_value(pod).unwrap()), expected, "{toleration}");
+        }
     }
 
     #[test]

@@ -79,7 +79,8 @@ fn is_made_by_cluster(object: &Value) -> bool {
 fn remove_assigned(object: &mut Value) {
     let spec = &object["spec"];
     match (object["apiVersion"].as_str().unwrap_or_default(), object["kind"].as_str().unwrap_or_default()) {
-        ("v1", "Service") if spec["clusterIP"] != "None" => remove(object, "/spec", &["clusterIP", "clusterIPs"]),
+        ("v1", "Service") if spec["clusterIP"] == "None" => remove(object, "/spec", &["ipFamilies"]),
+        ("v1", "Service") => remove(object, "/spec", &["clusterIP", "clusterIPs", "ipFamilies"]),
         ("v1", "Pod") => remove(object, "/spec", &["nodeName", "priority", "preemptionPolicy", "ephemeralContainers"]),
         ("v1", "PersistentVolume") => remove(object, "/spec/claimRef", &["uid", "resourceVersion"]),
         ("v1", "PersistentVolumeClaim")
@@ -119,8 +120,8 @@ mod tests {
         let bound = "annotations: {pv.kubernetes.io/bound-by-controller: 'yes'}";
         let operated = "ownerReferences: [{apiVersion: example.com/v1, kind: Vault, controller: true}]";
         for (kind, before, after) in [
-            ("Service", ("generation: 2", "clusterIP: 10.0.0.9, clusterIPs: [10.0.0.9]"), ("", "")),
-            ("Service", ("", "clusterIP: None"), ("", "clusterIP: None")),
+            ("Service", ("generation: 2", "clusterIP: 10.0.0.9, clusterIPs: [10.0.0.9], ipFamilies: [IPv4]"), ("", "")),
+            ("Service", ("", "clusterIP: None, ipFamilies: [IPv4, IPv6]"), ("", "clusterIP: None")),
             ("PersistentVolumeClaim", (bound, "volumeName: pvc-1"), ("annotations: {}", "")),
             ("PersistentVolumeClaim", ("", "volumeName: archive"), ("", "volumeName: archive")),
             ("Job", ("labels: {controller-uid: a, app: b}", "selector: {}"), ("labels: {app: b}", "")),
