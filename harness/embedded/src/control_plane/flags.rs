@@ -89,6 +89,8 @@ pub(super) fn controller_manager(node_grace_seconds: Option<u32>) -> Vec<String>
     ))
 }
 
+/// The flags of the scheduler. It can miss that a PVC was bound just after it has refused the PVC's pod, and by default
+/// tries such a pod again only after five minutes. With this limit it does so at its next round, within 35 seconds.
 pub(super) fn scheduler() -> Vec<String> {
-    flags("kubeconfig=kube-scheduler.conf secure-port=0 leader-elect=false")
+    flags("kubeconfig=kube-scheduler.conf secure-port=0 leader-elect=false pod-max-in-unschedulable-pods-duration=5s")
 }
