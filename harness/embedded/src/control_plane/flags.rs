@@ -1,6 +1,7 @@
 //! The command lines of the control plane. Its programs run in one directory, with the files of [`super::pki`].
 //!
-//! Feature gates, admission plugins and timings are upstream's defaults. The rest follows kubeadm.
+//! Feature gates and admission plugins are upstream's defaults, and so are timings unless a function here says
+//! otherwise. The rest follows kubeadm.
 
 use std::net::SocketAddr;
 
