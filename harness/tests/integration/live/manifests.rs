@@ -193,6 +193,29 @@ fn an_upgrade_recreates_chart_hooks() {
     assert_says(&ended, 0, &["1 passed (manifests only)"]);
 }
 
+fn a_stub_in_a_hook_does_not_excuse_the_failure_of_another_container() {
+    const HOOK: &str = "apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate, annotations: {helm.sh/hook: pre-install}}
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      initContainers: [{name: proxy, image: example.com/shop/proxy:1, restartPolicy: Always}]
+      containers: [{name: migrate, image: busybox, command: [sh, -c, 'echo no such column; exit 1']}]
+";
+    live_test::require_root();
+    let chart = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
+    let files = [
+        ("shop/Chart.yaml", chart),
+        ("shop/templates/hook.yaml", HOOK),
+        ("shop/templates/all.yaml", &shop("settings")),
+    ];
+    let ended = Place::with_files(&files).gauntlet(&["run", "shop", "--nodes", "1", "--stubs", "--smoke"]);
+    assert_says(&ended, 1, &["the hook Job migrate", "no such column"]);
+}
+
 fn a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret() {
     const OBJECTS: &str = "
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {word: 'planted{{ randAlpha 12 }}'}}
@@ -335,6 +358,8 @@ pub fn tests() -> Vec<live_test::Test> {
         a_pod_that_exits_until_a_cached_nxdomain_expires_has_started,
         #[slow]
         an_upgrade_recreates_chart_hooks,
+        #[slow]
+        a_stub_in_a_hook_does_not_excuse_the_failure_of_another_container,
         #[slow]
         a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
         a_finding_is_reported_at_its_source_line,
