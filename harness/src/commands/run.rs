@@ -103,6 +103,9 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     for argument in arguments.chart.set.iter_mut().chain(&mut arguments.from_set) {
         *argument = of_charts.set_argument(argument);
     }
+    for url in &mut arguments.get {
+        *url = of_charts.url(url);
+    }
     let rerun = rerun_command(&arguments, system.overlay_option(), &tests);
     let rerun = RerunCommand { search: search.map(search_options), ..rerun };
     let part_of = arguments.shard.map(|shard| Whole {

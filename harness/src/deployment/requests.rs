@@ -2,6 +2,7 @@
 
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::manifests::endpoint::endpoints;
+use gauntlet_core::redact::query;
 use gauntlet_core::{Error, suggest, yaml};
 use gauntlet_engine::system::System;
 use serde_json::json;
@@ -45,6 +46,10 @@ pub async fn check(system: &System, urls: &[String]) -> Result<(), Error> {
 
 fn entries(urls: &[String]) -> Result<Vec<Serving>, Error> {
     let entry = |url: &String| {
+        if let Some(name) = query::withheld_names(url).first() {
+            return Err(Error::input(format!("--get {url}: a report has withheld the value of {name}"))
+                .hint("pass the value of the first run again"));
+        }
         let entry = yaml::parse::<Serving>("--get", &json!({"url": url, "expect": 200}).to_string()).ok();
         let is_http = url.starts_with("http://") || url.starts_with("https://");
         entry.filter(|entry| is_http && entry.service().is_some_and(|service| !service.is_empty())).ok_or_else(|| {

@@ -23,13 +23,6 @@ pub fn withheld_keys(argument: &str) -> Vec<&str> {
     assignments(argument).into_iter().filter(|(_, value)| *value == REDACTED).map(|(key, _)| key).collect()
 }
 
-/// The keys of `--set` and `--from-set` whose values were withheld from a command.
-pub fn withheld_from(command: &str) -> Vec<String> {
-    let words = shlex::split(command).unwrap_or_default();
-    let arguments = words.windows(2).filter(|pair| ["--set", "--from-set"].contains(&pair[0].as_str()));
-    arguments.flat_map(|pair| withheld_keys(&pair[1])).map(str::to_owned).collect()
-}
-
 /// The items of a list, or the one value, without escapes.
 pub(super) fn items(value: &str) -> Vec<String> {
     let list = value.strip_prefix('{').and_then(|list| list.strip_suffix('}'));

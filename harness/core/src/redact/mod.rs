@@ -4,7 +4,8 @@
 //! All output of a run is redacted at its source: diagnostics files before they are written, events before they are
 //! published. Reports are built from events, so they need no further redaction.
 //!
-//! - [`object`]: the settings of an object, identified by their position; [`helm`]: those of `--set`
+//! - [`object`]: the settings of an object, identified by their position
+//! - [`helm`], [`query`]: the settings of `--set`, and those in a URL
 //! - [`public`], [`vocabulary`]: the values that are harmless
 //! - [`learned`], [`values`]: extracts secrets and settings from objects, so that they are recognized elsewhere
 //! - [`requests`]: credentials in the requests of a contract
@@ -30,6 +31,7 @@ mod pairs;
 mod patterns;
 pub mod plain;
 mod public;
+pub mod query;
 mod requests;
 mod sentences;
 mod shape;
@@ -52,6 +54,17 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock};
+
+/// The keys of `--set`, `--from-set` and `--get` whose values were withheld from a command.
+pub fn withheld_from(command: &str) -> Vec<String> {
+    let words = shlex::split(command).unwrap_or_default();
+    let keys = words.windows(2).flat_map(|pair| match pair[0].as_str() {
+        "--set" | "--from-set" => helm::withheld_keys(&pair[1]),
+        "--get" => query::withheld_names(&pair[1]),
+        _ => vec![],
+    });
+    keys.map(str::to_owned).collect()
+}
 
 /// Redacts the secrets of a run. Clones share the known values.
 ///
@@ -105,8 +118,7 @@ impl Redactor {
     /// Learns the values in the query and the headers of a request that a test sends.
     pub fn learn_request(&self, url: &str, headers: &BTreeMap<String, String>) {
         let mut learned = Learned::default();
-        let parameters = url.split(['?', '&']).skip(1).filter_map(|parameter| parameter.split_once('='));
-        parameters.for_each(|(name, value)| learned.setting(name, value));
+        query::parameters(url).for_each(|(name, value)| learned.setting(name, value));
         headers.iter().for_each(|(name, value)| learned.setting(name, value));
         self.add(learned);
     }
@@ -136,6 +148,12 @@ impl Redactor {
             if key.is_empty() { value.to_owned() } else { format!("{key}={value}") }
         };
         helm::assignments(argument).into_iter().map(shown).collect::<Vec<String>>().join(",")
+    }
+
+    /// The URL without the values of its query that are not shown to be harmless.
+    pub fn url(&self, url: &str) -> String {
+        let known = self.current();
+        query::withheld(url, |name, value| known.public().is_harmless_as(name, value))
     }
 
     fn add(&self, learned: Learned) {

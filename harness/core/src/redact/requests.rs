@@ -2,7 +2,7 @@
 //! the commands and variables of the user's own client containers.
 
 use super::learned::Learned;
-use super::{names, shape};
+use super::{names, query, shape};
 use crate::contract::Contract;
 use crate::contract::own_client::OwnClient;
 use crate::contract::request::{Request, placeholders};
@@ -21,7 +21,10 @@ pub fn credentials(contract: &Contract) -> Learned {
         found.request(&pipeline.submit.value);
         found.request(&pipeline.status.value);
     }
-    contract.endpoints.iter().filter_map(|endpoint| endpoint.url.as_ref()).for_each(|url| found.text(&url.value));
+    for url in contract.endpoints.iter().filter_map(|endpoint| endpoint.url.as_ref()) {
+        found.text(&url.value);
+        query::parameters(&url.value).for_each(|(name, value)| found.0.setting(name, value));
+    }
     found.0
 }
 

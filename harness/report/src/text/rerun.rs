@@ -1,10 +1,10 @@
 //! What the reader has to add to the command that runs a scenario again.
 
-use gauntlet_core::redact::{REDACTED, helm};
+use gauntlet_core::redact::{REDACTED, withheld_from};
 
 /// Names the values that were withheld from the command. `None` if the command is complete.
 pub fn values_to_pass_again(command: &str) -> Option<String> {
-    let keys = helm::withheld_from(command);
+    let keys = withheld_from(command);
     (!keys.is_empty()).then(|| format!("in place of {REDACTED}, pass the values of {} again", keys.join(", ")))
 }
 
