@@ -4,6 +4,7 @@
 //! |---|---|
 //! | pods of node *i* | `10.244.i.2` to `10.244.i.254` |
 //! | node *i* | `10.200.0.i` |
+//! | the name server of the nodes, which knows no name of the cluster | `10.200.0.253` |
 //! | control plane: the API server | `10.200.0.254` |
 //! | the DNS server, in the pod range because NetworkPolicies select it as a pod | `10.244.0.10` |
 //! | Services | `10.96.0.0/16`, of which `10.96.0.1` is `kubernetes` and `10.96.0.10` DNS |
@@ -16,6 +17,9 @@ use std::net::Ipv4Addr;
 
 /// The address of the API server inside the cluster's network namespace.
 pub const CONTROL_PLANE: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 254);
+
+/// The name server that a node's own `resolv.conf` would name.
+pub const NODE_DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 253);
 
 /// The address of the DNS server inside the cluster's network namespace. It is in the pod range, because on real
 /// clusters DNS is a pod, and NetworkPolicies select it as one. No real pod gets this address, because no node has the
@@ -63,7 +67,7 @@ pub const CLUSTER_DOMAIN: &str = "cluster.local";
 pub struct NodeIndex(u8);
 
 impl NodeIndex {
-    /// The highest index. It keeps the nodes' addresses below [`CONTROL_PLANE`], which is in the same range.
+    /// The highest index. It keeps the nodes' addresses below the other addresses of the same range.
     pub const MAX: u8 = 250;
 
     /// `None` for 0 and beyond [`Self::MAX`].
@@ -119,7 +123,7 @@ mod tests {
     #[test]
     fn no_node_takes_the_control_planes_address() {
         let all = (0..=u8::MAX).filter_map(NodeIndex::new);
-        assert!(all.clone().all(|node| node.address() != CONTROL_PLANE));
+        assert!(all.clone().all(|node| ![CONTROL_PLANE, NODE_DNS_SERVER].contains(&node.address())));
         assert_eq!(all.count(), usize::from(NodeIndex::MAX));
     }
 }

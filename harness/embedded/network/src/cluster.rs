@@ -22,8 +22,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
 use crate::address::{
-    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, SERVICE_NETWORK,
-    SERVICE_PREFIX, pod_mac,
+    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NODE_DNS_SERVER, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX,
+    SERVICE_NETWORK, SERVICE_PREFIX, pod_mac,
 };
 use crate::delays::Delays;
 use crate::diverted::{self, Diverted};
@@ -36,7 +36,7 @@ use crate::netns::NetNs;
 use crate::policies::rules::Rules;
 use crate::policies::{self, Coverage};
 use crate::services::late::LateUpdates;
-use crate::{attempts, dns, nft, outside, services};
+use crate::{attempts, dns, host_ports, nft, outside, services};
 
 /// The name of the file that the cluster's namespace is mounted on.
 const CLUSTER_FILE: &str = "cluster";
@@ -312,6 +312,8 @@ impl ClusterNetwork {
         );
         let answers = answers.with_egress(self.egress().clone()).with_misses(self.dns_misses().clone());
         let answers = answers.with_diverted(self.shared.diverted.clone());
+        let of_nodes = SocketAddr::from((NODE_DNS_SERVER, dns::server::PORT));
+        let node_dns = dns::serve(answers.for_nodes(), self.namespace(), of_nodes, shutdown.clone()).await?;
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
         let outside = outside::serve(self.namespace(), shutdown.clone()).await?;
         let services = services::run(
@@ -328,9 +330,10 @@ impl ClusterNetwork {
             faults: self.faults(),
             met_delays: self.met_delays(),
         };
+        let host_ports = host_ports::run(store.clone(), self.namespace().clone(), shutdown.clone());
         let policies = policies::run(store, network, delays, shutdown);
-        let (served, (), (), ()) = tokio::join!(dns, outside, services, policies);
-        served
+        let (served, served_nodes, ..) = tokio::join!(dns, node_dns, outside, services, host_ports, policies);
+        served.and(served_nodes)
     }
 
     /// Releases every namespace of this cluster; continues after errors and returns them all.
@@ -411,7 +414,9 @@ fn set_up_cluster() -> Result<RouteSocket> {
     sysctl(CLUSTER_SYSCTLS)?;
     let mut socket = RouteSocket::open()?;
     socket.set_up(LOOPBACK)?;
-    for address in [CONTROL_PLANE, DNS_SERVER].into_iter().chain(crate::outside::HOSTS.map(|host| host.address)) {
+    for address in
+        [CONTROL_PLANE, DNS_SERVER, NODE_DNS_SERVER].into_iter().chain(crate::outside::HOSTS.map(|host| host.address))
+    {
         socket.add_address(LOOPBACK, address)?;
     }
     // Without a route, local packets to Services would be refused before they reach the rules that redirect them.

@@ -12,6 +12,7 @@
 //! - [`ipam`]: which pod addresses are taken
 //! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it
 //! - [`services`]: Services and EndpointSlices compiled to nftables
+//! - `host_ports`: the ports of nodes that lead to pods; `conntrack`: ends UDP flows to endpoints that are gone
 //! - [`policies`]: NetworkPolicies compiled to nftables
 //! - [`attempts`]: the record of the connections that pods open
 //! - [`faults`]: partitions, packet loss and delays
@@ -26,14 +27,17 @@ pub mod address;
 pub mod address_set;
 pub mod attempts;
 pub mod cluster;
+mod conntrack;
 mod delays;
 pub mod diverted;
 pub mod dns;
 pub mod egress;
 mod error;
 pub mod faults;
+mod host_ports;
 pub mod ipam;
 mod netlink;
+mod netlink_socket;
 pub mod netns;
 pub mod nft;
 pub mod outside;

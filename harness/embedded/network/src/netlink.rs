@@ -1,25 +1,21 @@
-//! A minimal rtnetlink client for interfaces, addresses and routes. It sends one request at a time.
-//!
-//! A socket belongs to the network namespace in which it was opened, whichever thread uses it later. It is therefore
-//! enough to open it once, on a thread inside the namespace.
+//! A minimal rtnetlink client for interfaces, addresses and routes.
 
 use std::io;
 use std::net::Ipv4Addr;
 use std::os::fd::{AsRawFd, BorrowedFd};
 
 use nix::errno::Errno;
-use rtnetlink::packet_core::{
-    NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST, NetlinkHeader, NetlinkMessage, NetlinkPayload,
-};
+use rtnetlink::packet_core::{NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE};
 use rtnetlink::packet_route::link::{InfoData, InfoKind, InfoVeth};
 use rtnetlink::packet_route::neighbour::{NeighbourAddress, NeighbourAttribute, NeighbourMessage, NeighbourState};
 use rtnetlink::packet_route::route::{RouteMessage, RouteScope};
 use rtnetlink::packet_route::rule::{RuleAction, RuleAttribute, RuleFlags, RuleMessage};
 use rtnetlink::packet_route::{AddressFamily, RouteNetlinkMessage as Message};
-use rtnetlink::sys::{Socket, SocketAddr, protocols::NETLINK_ROUTE};
+use rtnetlink::sys::protocols::NETLINK_ROUTE;
 use rtnetlink::{AddressMessageBuilder, LinkMessageBuilder, LinkUnspec, RouteMessageBuilder};
 
 use crate::error::{Doing, Result};
+use crate::netlink_socket::NetlinkSocket;
 
 /// The loopback interface's index in every namespace.
 pub(crate) const LOOPBACK: u32 = 1;
@@ -35,21 +31,12 @@ pub(crate) struct VethEnd<'a> {
 const AFTER_ALL_TABLES: u32 = 0x8000;
 
 /// A routing netlink socket.
-pub(crate) struct RouteSocket {
-    socket: Socket,
-    sequence: u32,
-}
+pub(crate) struct RouteSocket(NetlinkSocket);
 
 impl RouteSocket {
     /// A socket in the namespace of the calling thread.
     pub fn open() -> Result<Self> {
-        let open = || {
-            let mut socket = Socket::new(NETLINK_ROUTE)?;
-            socket.bind_auto()?;
-            socket.connect(&SocketAddr::new(0, 0))?;
-            Ok::<_, io::Error>(socket)
-        };
-        Ok(Self { socket: open().doing(|| "open a netlink socket")?, sequence: 0 })
+        NetlinkSocket::open(NETLINK_ROUTE).map(Self)
     }
 
     pub fn set_up(&mut self, index: u32) -> Result<()> {
@@ -154,25 +141,7 @@ impl RouteSocket {
 
     /// Sends a request and waits for the kernel's answer to it.
     fn request(&mut self, message: Message, flags: u16) -> io::Result<()> {
-        self.sequence += 1;
-        let mut header = NetlinkHeader::default();
-        header.flags = NLM_F_REQUEST | NLM_F_ACK | flags;
-        header.sequence_number = self.sequence;
-        let mut packet = NetlinkMessage::new(header, NetlinkPayload::from(message));
-        packet.finalize();
-        let mut buffer = vec![0; packet.buffer_len()];
-        packet.serialize(&mut buffer);
-        self.socket.send(&buffer, 0)?;
-        loop {
-            let (answer, _) = self.socket.recv_from_full()?;
-            let answer = NetlinkMessage::<Message>::deserialize(&answer).map_err(io::Error::other)?;
-            match answer.payload {
-                NetlinkPayload::Error(error) if answer.header.sequence_number == self.sequence => {
-                    return error.code.map_or(Ok(()), |_| Err(error.to_io()));
-                }
-                _ => {}
-            }
-        }
+        self.0.request(message, flags).map(drop)
     }
 }
 

@@ -28,7 +28,10 @@ const CAPACITY: usize = 9984;
 const TTL: Duration = Duration::from_secs(5);
 
 /// The caching resolver.
+#[derive(Clone)]
 pub struct Answers {
+    /// Whether the zone of the cluster is served.
+    knows_cluster: bool,
     store: Arc<Store>,
     /// How long an answer is cached. With zero, each answer is computed from the current API objects.
     cache_time: Duration,
@@ -61,7 +64,13 @@ struct CachedAnswer {
 impl Answers {
     pub fn new(store: Arc<Store>, cache: Cache, cache_time: Duration, met: MetDelays) -> Self {
         let (egress, diverted, misses) = Default::default();
-        Self { store, cache_time, met, cache, egress, diverted, misses }
+        Self { knows_cluster: true, store, cache_time, met, cache, egress, diverted, misses }
+    }
+
+    /// The resolver of the nodes, which knows the same hosts outside of the cluster, but no name inside.
+    #[must_use]
+    pub fn for_nodes(&self) -> Self {
+        Self { knows_cluster: false, cache_time: Duration::ZERO, ..self.clone() }
     }
 
     /// Lets the resolver answer for allowed hosts outside of the cluster, and record queries for other hosts.
@@ -84,7 +93,8 @@ impl Answers {
 
     /// Answers a query from the address `client`. Returns the answer and its TTL.
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
-        let mut current = zone::resolve(self.store.as_ref(), name, kind);
+        let mut current =
+            if self.knows_cluster { zone::resolve(self.store.as_ref(), name, kind) } else { Answer::default() };
         if let Some(name) = unknown_name(name, &current) {
             if let Some(service) = self.replacement(&name) {
                 let records = zone::resolve(self.store.as_ref(), &service, kind).answers.into_iter();

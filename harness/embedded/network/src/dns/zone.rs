@@ -22,7 +22,8 @@ use hickory_server::proto::rr::RecordType;
 use serde_json::Value;
 
 use crate::address::CLUSTER_DOMAIN;
-use crate::services::frontends::{cluster_ips, is_ready, slices_of};
+use crate::services::endpoints::is_ready;
+use crate::services::frontends::{cluster_ips, slices_of};
 
 /// The maximum number of CNAME records that are followed for one query.
 const ALIAS_LIMIT: usize = 8;

@@ -1,11 +1,18 @@
 //! The backends of each Service port, chosen from the endpoints as kube-proxy does.
 
-use std::collections::HashMap;
-use std::net::Ipv4Addr;
+use std::collections::{BTreeMap, HashMap};
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 use embedded_apimachinery::Object;
 use embedded_apimachinery::object::{self, int_at, list_at, str_at};
 use serde_json::Value;
+
+use super::endpoints::{Endpoints, Node};
+use crate::address::NodeIndex;
+use crate::conntrack::Targets;
+
+/// How long session affinity lasts unless the Service says otherwise, in seconds.
+const AFFINITY_TIMEOUT: i64 = 10_800;
 
 /// The label of EndpointSlices that names their Service.
 const SERVICE_NAME: &str = "kubernetes.io/service-name";
@@ -20,21 +27,19 @@ pub struct Frontend {
     pub protocol: &'static str,
     pub port: u16,
     pub node_port: Option<u16>,
-    /// One client always gets the same endpoint (`sessionAffinity: ClientIP`).
-    pub sticky: bool,
+    /// With `sessionAffinity: ClientIP`, the seconds for which a client keeps the endpoint of its last connection.
+    pub affinity: Option<i64>,
     /// The endpoints, sorted. If there are none, connections are refused.
-    pub backends: Vec<Backend>,
-}
-
-/// An endpoint's address and port.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Backend {
-    pub address: Ipv4Addr,
-    pub port: u16,
+    pub backends: Vec<SocketAddrV4>,
+    /// The nodes whose pods get other endpoints at the cluster address. If they get none, their packets are dropped.
+    pub by_node: BTreeMap<NodeIndex, Vec<SocketAddrV4>>,
+    /// The endpoints that keep their UDP flows.
+    pub serving: Vec<SocketAddrV4>,
 }
 
 /// The frontends of all Services that have a cluster address, in the order of the Services.
-pub fn compile(services: &[Object], slices: &[Object]) -> Vec<Frontend> {
+pub fn compile(services: &[Object], slices: &[Object], nodes: &[Object]) -> Vec<Frontend> {
+    let nodes: Vec<Node<'_>> = nodes.iter().filter_map(|node| Node::new(node)).collect();
     let mut by_service: HashMap<(&str, &str), Vec<&Value>> = HashMap::new();
     for slice in slices.iter().filter(|slice| is_ipv4(slice)) {
         let service = object::label(slice, SERVICE_NAME).unwrap_or_default();
@@ -42,16 +47,16 @@ pub fn compile(services: &[Object], slices: &[Object]) -> Vec<Frontend> {
     }
     let frontends = services.iter().flat_map(|service| {
         let slices = by_service.get(&(object::namespace(service), object::name(service)));
-        service_frontends(service, slices.map_or(&[], Vec::as_slice))
+        service_frontends(service, slices.map_or(&[], Vec::as_slice), &nodes)
     });
     frontends.collect()
 }
 
-fn service_frontends(service: &Value, slices: &[&Value]) -> Vec<Frontend> {
+fn service_frontends(service: &Value, slices: &[&Value], nodes: &[Node<'_>]) -> Vec<Frontend> {
     let cluster_ips = cluster_ips(service);
     let ports = if cluster_ips.is_empty() { &[] } else { list_at(service, "/spec/ports") };
     let frontend = |port: &Value| {
-        let name = str_at(port, "/name");
+        let endpoints = Endpoints::new(slices, str_at(port, "/name"), protocol(port)?);
         let number = number_at(port, "/port")?;
         Some(Frontend {
             name: format!("{}/{}:{number}", object::namespace(service), object::name(service)),
@@ -59,11 +64,37 @@ fn service_frontends(service: &Value, slices: &[&Value]) -> Vec<Frontend> {
             protocol: protocol(port)?,
             port: number,
             node_port: number_at(port, "/nodePort").filter(|port| *port != 0),
-            sticky: str_at(service, "/spec/sessionAffinity") == "ClientIP",
-            backends: backends(slices, name, protocol(port)?),
+            affinity: (str_at(service, "/spec/sessionAffinity") == "ClientIP").then(|| {
+                int_at(service, "/spec/sessionAffinityConfig/clientIP/timeoutSeconds").unwrap_or(AFFINITY_TIMEOUT)
+            }),
+            backends: endpoints.usable(),
+            by_node: nodes.iter().filter_map(|node| Some((node.index, on_node(service, &endpoints, node)?))).collect(),
+            serving: endpoints.serving(),
         })
     };
     ports.iter().filter_map(frontend).collect()
+}
+
+/// The endpoints for the pods of a node. `None` if they get the same as everybody.
+fn on_node(service: &Value, endpoints: &Endpoints<'_>, node: &Node<'_>) -> Option<Vec<SocketAddrV4>> {
+    if str_at(service, "/spec/internalTrafficPolicy") != "Local" {
+        return endpoints.hinted(node);
+    }
+    let local = endpoints.local(node);
+    // The harness's clients run on the control plane node, where they stand for clients on any node.
+    if local.is_empty() && node.is_control_plane { None } else { Some(local) }
+}
+
+/// Where the UDP flows of these frontends may stay.
+pub(super) fn udp_targets(frontends: &[Frontend], nodes: &[Object]) -> Targets {
+    let nodes: Vec<Ipv4Addr> = nodes.iter().filter_map(|node| Some(Node::new(node)?.index.address())).collect();
+    let mut targets = Targets::new();
+    for frontend in frontends.iter().filter(|frontend| frontend.protocol == "udp") {
+        let cluster = frontend.cluster_ips.iter().map(|address| SocketAddrV4::new(*address, frontend.port));
+        let node_ports = nodes.iter().filter_map(|address| Some(SocketAddrV4::new(*address, frontend.node_port?)));
+        targets.extend(cluster.chain(node_ports).map(|asked| (asked, frontend.serving.iter().copied().collect())));
+    }
+    targets
 }
 
 /// The IPv4 cluster addresses of a Service: none for headless Services and external names.
@@ -93,44 +124,8 @@ pub fn slices_of<'a>(service: &Value, slices: &'a [Object]) -> Vec<&'a Value> {
     slices.iter().map(AsRef::as_ref).filter(|slice| belongs(slice)).collect()
 }
 
-/// Selects the ready endpoints. If none is ready, selects the terminating endpoints that are still serving.
-fn backends(slices: &[&Value], port_name: &str, protocol_name: &str) -> Vec<Backend> {
-    let select = |usable: fn(&Value) -> bool| {
-        let mut found = Vec::new();
-        for slice in slices {
-            let port = list_at(slice, "/ports")
-                .iter()
-                .find(|port| str_at(port, "/name") == port_name && protocol(port) == Some(protocol_name));
-            let Some(number) = port.and_then(|port| number_at(port, "/port")) else { continue };
-            for endpoint in list_at(slice, "/endpoints").iter().filter(|endpoint| usable(endpoint)) {
-                let address = list_at(endpoint, "/addresses").first().and_then(Value::as_str);
-                let address = address.and_then(|address| address.parse().ok());
-                found.extend(address.map(|address| Backend { address, port: number }));
-            }
-        }
-        found.sort_unstable();
-        found.dedup();
-        found
-    };
-    let ready = select(is_ready);
-    if ready.is_empty() { select(serves_while_terminating) } else { ready }
-}
-
-/// An endpoint of unknown readiness counts as ready.
-pub fn is_ready(endpoint: &Value) -> bool {
-    condition(endpoint, "ready").unwrap_or(true)
-}
-
-fn serves_while_terminating(endpoint: &Value) -> bool {
-    condition(endpoint, "serving").unwrap_or(false) && condition(endpoint, "terminating").unwrap_or(false)
-}
-
-fn condition(endpoint: &Value, name: &str) -> Option<bool> {
-    endpoint.get("conditions")?.get(name)?.as_bool()
-}
-
 /// The protocol's name in nftables; `None` for an unknown one.
-fn protocol(port: &Value) -> Option<&'static str> {
+pub(crate) fn protocol(port: &Value) -> Option<&'static str> {
     match str_at(port, "/protocol") {
         "TCP" | "" => Some("tcp"),
         "UDP" => Some("udp"),
@@ -139,7 +134,7 @@ fn protocol(port: &Value) -> Option<&'static str> {
     }
 }
 
-fn number_at(port: &Value, pointer: &str) -> Option<u16> {
+pub(crate) fn number_at(port: &Value, pointer: &str) -> Option<u16> {
     int_at(port, pointer).and_then(|number| u16::try_from(number).ok())
 }
 
@@ -169,9 +164,8 @@ mod tests {
 
     /// The backends of each frontend, as text.
     fn compiled(services: &[Object], slices: &[Object]) -> Vec<(u16, Vec<String>)> {
-        let text = |backend: &Backend| format!("{}:{}", backend.address, backend.port);
-        let frontends = compile(services, slices);
-        frontends.iter().map(|f| (f.port, f.backends.iter().map(text).collect())).collect()
+        let frontends = compile(services, slices, &[]);
+        frontends.iter().map(|f| (f.port, f.backends.iter().map(ToString::to_string).collect())).collect()
     }
 
     #[test]
@@ -216,6 +210,43 @@ mod tests {
             service(json!({"clusterIP": "None", "clusterIPs": ["None"], "ports": [{"port": 80}]})),
             service(json!({"type": "ExternalName", "externalName": "example.org", "ports": [{"port": 80}]})),
         ];
-        assert_eq!(compile(&services, &[]), []);
+        assert_eq!(compile(&services, &[], &[]), []);
+    }
+
+    /// The last number of each endpoint's address, for the nodes that get endpoints of their own. The nodes `n1` and
+    /// `n2` are in the zone `a`, and `n3` is of the control plane.
+    fn by_node(policy: &str, endpoints: Value) -> Vec<(u8, Vec<u8>)> {
+        let zone = json!({"topology.kubernetes.io/zone": "a"});
+        let labels = [zone.clone(), zone, json!({"node-role.kubernetes.io/control-plane": ""})];
+        let node = |(labels, n): (Value, u8)| {
+            let spec = json!({"podCIDR": format!("10.244.{n}.0/24")});
+            Arc::new(json!({"metadata": {"name": format!("n{n}"), "labels": labels}, "spec": spec}))
+        };
+        let nodes: Vec<Object> = labels.into_iter().zip(1..).map(node).collect();
+        let spec = json!({"clusterIP": "10.96.0.20", "ports": [{"port": 80}], "internalTrafficPolicy": policy});
+        let frontends = compile(&[service(spec)], &[slice("web", json!([{"port": 80}]), endpoints)], &nodes);
+        let hosts = |backends: &[SocketAddrV4]| backends.iter().map(|backend| backend.ip().octets()[3]).collect();
+        frontends[0].by_node.iter().map(|(node, backends)| (node.get(), hosts(backends))).collect()
+    }
+
+    #[test]
+    fn a_local_policy_prefers_a_terminating_endpoint_of_the_node_to_a_ready_one_elsewhere() {
+        let ready = json!({"addresses": ["10.244.1.2"], "nodeName": "n1"});
+        let mut draining = endpoint("10.244.2.3", false, true, true);
+        draining["nodeName"] = json!("n2");
+        assert_eq!(by_node("Local", json!([ready, draining])), [(1, vec![2]), (2, vec![3])]);
+        assert_eq!(by_node("Local", json!([ready])), [(1, vec![2]), (2, vec![])]);
+        assert_eq!(by_node("Cluster", json!([ready, draining])), []);
+    }
+
+    #[test]
+    fn topology_hints_count_only_if_every_ready_endpoint_has_some() {
+        let hinted = |host: u8, node: &str, zone: &str| {
+            let hints = json!({"forNodes": [{"name": node}], "forZones": [{"name": zone}]});
+            json!({"addresses": [format!("10.244.1.{host}")], "hints": hints})
+        };
+        let all = json!([hinted(2, "n1", "a"), hinted(3, "n8", "a"), hinted(4, "n9", "b")]);
+        assert_eq!(by_node("Cluster", all), [(1, vec![2]), (2, vec![2, 3])]);
+        assert_eq!(by_node("Cluster", json!([hinted(2, "n1", "a"), {"addresses": ["10.244.1.5"]}])), []);
     }
 }

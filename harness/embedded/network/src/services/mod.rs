@@ -1,15 +1,14 @@
 //! Implements Services. They are compiled to one nftables table, which is updated in one transaction whenever a Service
 //! or an EndpointSlice changes.
 //!
-//! - [`frontends`]: the backends of each Service port (pure)
+//! - [`frontends`], [`endpoints`]: the backends of each Service port (pure)
 //! - [`nft`]: the nftables table for these ports and backends (pure)
 //! - [`late`]: updates that took too long
 //!
-//! These rules apply only to new connections: an established one keeps its endpoint, as with kube-proxy. A UDP client
-//! that keeps sending from the same port also keeps its endpoint, even if that endpoint is gone, until it pauses for
-//! conntrack's timeout (30 s, or 120 s once it got an answer). DNS resolvers use a new port for each query, so they are
-//! not affected.
+//! These rules apply only to new connections: an established one keeps its endpoint, as with kube-proxy. A UDP flow
+//! keeps its endpoint for as long as that is serving.
 
+pub mod endpoints;
 pub mod frontends;
 pub mod late;
 pub mod nft;
@@ -18,10 +17,11 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use embedded_apimachinery::Store;
-use embedded_apimachinery::resource::{ENDPOINT_SLICES, SERVICES};
+use embedded_apimachinery::resource::{ENDPOINT_SLICES, NODES, SERVICES};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use crate::conntrack::UdpFlows;
 use crate::delays::Delays;
 use crate::netns::NetNs;
 use crate::nft::LoadedTable;
@@ -41,15 +41,22 @@ const RETRY: Duration = Duration::from_secs(1);
 pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
     let mut watcher = store.watch(&[SERVICES, ENDPOINT_SLICES]);
     let mut table = LoadedTable::new(WHAT);
+    let mut flows = UdpFlows::default();
     let shortest = BATCH_WINDOW.max(delays.sync_latency / 4);
     // The time of the oldest change that the rules do not reflect yet.
     let mut pending_since = None;
     for update in 0_u64.. {
         watcher.drain();
-        let [services, slices] = [SERVICES, ENDPOINT_SLICES].map(|resource| store.list(&resource, None));
+        // Nodes are not watched: what matters of them does not change, and their heartbeats would hold up real updates.
+        let [services, slices, nodes] = [SERVICES, ENDPOINT_SLICES, NODES].map(|resource| store.list(&resource, None));
+        let frontends = frontends::compile(&services, &slices, &nodes);
         let mut retry = Duration::MAX;
         let next = Instant::now() + delays.min_sync_period;
-        if let Err(error) = table.load(&namespace, nft::table(&frontends::compile(&services, &slices))).await {
+        let loaded = async {
+            table.load(&namespace, nft::table(&frontends)).await?;
+            flows.keep_to(&namespace, frontends::udp_targets(&frontends, &nodes)).await
+        };
+        if let Err(error) = loaded.await {
             tracing::error!(%error, "services are not up to date");
             retry = RETRY;
         } else if let Some(since) = pending_since.take() {

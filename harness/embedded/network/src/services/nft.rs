@@ -1,15 +1,16 @@
 //! Builds the nftables table for a set of frontends (Service ports).
 //!
 //! A verdict map sends each new connection for a ClusterIP and port, or for a node port, to the chain of its Service.
-//! That chain picks an endpoint at random, or by the client's address if the Service has session affinity. A pod that
-//! reaches itself through a Service gets its node's address as the source, so that the reply passes these rules again.
+//! That chain picks an endpoint at random, among those for the client's node. With session affinity, a set for each
+//! endpoint remembers its clients. A pod that reaches itself through a Service gets its node's address as the source,
+//! so that the reply passes these rules again.
 //!
 //! Other packets for the Service range are handled as kube-proxy does. They are refused if the address belongs to a
 //! Service, which means that the port has no endpoints or is not a port of that Service. Otherwise they are dropped.
 //!
 //! Outdated rules may still route to a deleted pod. The client then gets an ICMP error at once.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 use super::frontends::Frontend;
 use crate::address::{NODE_CIDR, NodeIndex, POD_CIDR, SERVICE_CIDR};
@@ -36,8 +37,8 @@ pub fn table(frontends: &[Frontend]) -> Table {
     table.map("node-ports", "inet_proto . inet_service : verdict", node_ports);
     let cluster_ips = frontends.iter().flat_map(|f| &f.cluster_ips).map(Ipv4Addr::to_string);
     table.set("cluster-ips", "ipv4_addr", cluster_ips);
-    let hairpins = open.iter().flat_map(|(f, _)| &f.backends).filter_map(|backend| {
-        let ip = backend.address;
+    let hairpins = open.iter().flat_map(|(f, _)| f.backends.iter().chain(&f.serving)).filter_map(|backend| {
+        let ip = *backend.ip();
         Some((format!("{ip} . {ip}"), NodeIndex::from_pod_address(ip)?.address().to_string()))
     });
     table.map("hairpins", "ipv4_addr . ipv4_addr : ipv4_addr", hairpins);
@@ -48,18 +49,41 @@ pub fn table(frontends: &[Frontend]) -> Table {
 /// is unique.
 fn add_chain(table: &mut Table, frontend: &Frontend) -> String {
     let address = frontend.cluster_ips.first().copied().unwrap_or(Ipv4Addr::UNSPECIFIED);
-    let count = frontend.backends.len();
-    let choice = if frontend.sticky { "jhash ip saddr" } else { "numgen random" };
-    let targets = frontend.backends.iter().enumerate().map(|(n, b)| format!("{n} : {} . {}", b.address, b.port));
-    let targets: Vec<String> = targets.collect();
+    let name = format!("svc-{address}-{}-{}", frontend.protocol, frontend.port);
+    let mut rules = Vec::new();
+    for (node, backends) in &frontend.by_node {
+        let from_node = format!("ip saddr {} ip daddr {SERVICE_CIDR}", node.pod_cidr());
+        rules.extend(choice(table, &name, frontend, backends).iter().map(|rule| format!("{from_node} {rule}")));
+    }
+    rules.extend(choice(table, &name, frontend, &frontend.backends));
     let mut comment = frontend.name.clone();
     comment.truncate(COMMENT_LIMIT);
-    let rule = format!(
-        "meta l4proto {} dnat ip to {choice} mod {count} map {{ {} }} comment \"{comment}\"",
-        frontend.protocol,
-        targets.join(", "),
-    );
-    table.chain(&format!("svc-{address}-{}-{}", frontend.protocol, frontend.port), vec![rule])
+    table.chain(&name, rules.iter().map(|rule| format!("{rule} comment \"{comment}\"")).collect())
+}
+
+/// The rules that send a connection to one of `backends`. Adds the sets that they need, with names that begin with
+/// `prefix`.
+fn choice(table: &mut Table, prefix: &str, frontend: &Frontend, backends: &[SocketAddrV4]) -> Vec<String> {
+    if backends.is_empty() {
+        return vec!["drop".to_owned()];
+    }
+    let protocol = frontend.protocol;
+    let Some(seconds) = frontend.affinity else {
+        let targets =
+            backends.iter().enumerate().map(|(n, backend)| format!("{n} : {} . {}", backend.ip(), backend.port()));
+        let (count, targets) = (backends.len(), targets.collect::<Vec<String>>().join(", "));
+        return vec![format!("meta l4proto {protocol} dnat ip to numgen random mod {count} map {{ {targets} }}")];
+    };
+    let (mut returning, mut new) = (Vec::new(), Vec::new());
+    for (n, backend) in backends.iter().enumerate() {
+        let clients = format!("{prefix}-clients-{}-{}", backend.ip(), backend.port());
+        table.set(clients.clone(), "ipv4_addr\n\t\tflags dynamic,timeout", []);
+        let send =
+            format!("update @{clients} {{ ip saddr timeout {seconds}s }} meta l4proto {protocol} dnat ip to {backend}");
+        returning.push(format!("ip saddr @{clients} {send}"));
+        new.push(format!("numgen random mod {} 0 {send}", backends.len() - n));
+    }
+    [returning, new].concat()
 }
 
 fn hooks() -> String {
@@ -101,17 +125,18 @@ fn hooks() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::services::frontends::Backend;
 
     fn frontend(backends: &[(u8, u16)]) -> Frontend {
-        let backend = |(host, port): &(u8, u16)| Backend { address: Ipv4Addr::new(10, 244, 2, *host), port: *port };
+        let backend = |(host, port): &(u8, u16)| SocketAddrV4::new(Ipv4Addr::new(10, 244, 2, *host), *port);
         Frontend {
             name: "ns/web:80".into(),
             cluster_ips: vec![Ipv4Addr::new(10, 96, 0, 20)],
             protocol: "tcp",
             port: 80,
             node_port: Some(30080),
-            sticky: false,
+            affinity: None,
+            by_node: [].into(),
+            serving: Vec::new(),
             backends: backends.iter().map(backend).collect(),
         }
     }
@@ -134,11 +159,5 @@ mod tests {
         let text = table(&[frontend(&[])]).render();
         assert!(!text.contains("svc-"), "{text}");
         assert!(text.contains("elements = { 10.96.0.20 }"), "{text}");
-    }
-
-    #[test]
-    fn sticky_services_choose_by_the_clients_address() {
-        let text = table(&[Frontend { sticky: true, ..frontend(&[(2, 80), (3, 80)]) }]).render();
-        assert!(text.contains("dnat ip to jhash ip saddr mod 2 map"), "{text}");
     }
 }

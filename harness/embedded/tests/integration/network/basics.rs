@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use embedded_apimachinery::resource::SERVICES;
 use embedded_apimachinery::{ObjectKey, Store};
-use embedded_network::address::{DNS_SERVER, DNS_SERVICE};
+use embedded_network::address::{DNS_SERVER, DNS_SERVICE, NODE_DNS_SERVER};
 use embedded_network::netns::NetNs;
 use embedded_network::{ClusterNetwork, Delays, PodAttachment};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -19,11 +19,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::cluster::{Cluster, node};
 
-const DEADLINE: Duration = Duration::from_secs(10);
-const WEB: Ipv4Addr = Ipv4Addr::new(10, 96, 0, 20);
+pub const DEADLINE: Duration = Duration::from_secs(10);
+pub const WEB: Ipv4Addr = Ipv4Addr::new(10, 96, 0, 20);
 
 /// Starts a server in a pod that sends each client `name`, a space and the client's address.
-async fn greet(pod: &PodAttachment, name: &'static str) {
+pub async fn greet(pod: &PodAttachment, name: &'static str) {
     let namespace = NetNs::open(&pod.netns).unwrap();
     let listener: TcpListener = namespace.listen((Ipv4Addr::UNSPECIFIED, 53).into()).await.unwrap();
     tokio::spawn(async move {
@@ -35,7 +35,7 @@ async fn greet(pod: &PodAttachment, name: &'static str) {
 }
 
 /// Connects from `pod` to a server, and returns the server's reply or the kind of the error.
-async fn ask(cluster: &Cluster, pod: &str, to: impl Into<SocketAddr>) -> Result<String, std::io::ErrorKind> {
+pub async fn ask(cluster: &Cluster, pod: &str, to: impl Into<SocketAddr>) -> Result<String, std::io::ErrorKind> {
     let to = to.into();
     let dial =
         timeout(DEADLINE, cluster.network.connect_from(pod, to)).await.map_err(|_| std::io::ErrorKind::TimedOut)?;
@@ -46,7 +46,7 @@ async fn ask(cluster: &Cluster, pod: &str, to: impl Into<SocketAddr>) -> Result<
 }
 
 /// Waits until `condition` holds for the result of `ask`.
-async fn eventually(
+pub async fn eventually(
     cluster: &Cluster,
     to: SocketAddr,
     condition: impl Fn(&Result<String, std::io::ErrorKind>) -> bool,
@@ -168,17 +168,16 @@ async fn a_pod_reaches_itself_through_its_service() {
 }
 
 /// The response code and the answer count of an A query sent from a pod, over UDP.
-async fn query(cluster: &Cluster, pod: &PodAttachment, name: &str) -> (u8, u16) {
+async fn query(pod: &PodAttachment, server: Ipv4Addr, name: &str) -> (u8, u16) {
     let mut packet = vec![0x12, 0x34, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
     for label in name.split('.') {
         packet.push(u8::try_from(label.len()).unwrap());
         packet.extend_from_slice(label.as_bytes());
     }
     packet.extend_from_slice(&[0, 0, 1, 0, 1]);
-    assert!(cluster.network.attachment("client").is_some());
     let namespace = NetNs::open(&pod.netns).unwrap();
     let socket = namespace.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
-    socket.connect((DNS_SERVICE, 53)).await.unwrap();
+    socket.connect((server, 53)).await.unwrap();
     socket.send(&packet).await.unwrap();
     let mut answer = [0; 512];
     timeout(DEADLINE, socket.recv(&mut answer)).await.expect("no answer in time").unwrap();
@@ -197,13 +196,14 @@ async fn dns_answers_pods_through_its_service() {
     while cluster.network.connect_from("client", (DNS_SERVICE, 80).into()).await.is_err() {
         assert!(start.elapsed() < DEADLINE, "DNS cannot be reached over TCP");
     }
-    assert_eq!(query(&cluster, &pod, "web.ns.svc.cluster.local").await, (3, 0));
+    assert_eq!(query(&pod, DNS_SERVICE, "web.ns.svc.cluster.local").await, (3, 0));
     cluster.serve("web", WEB, &[web.address]);
-    assert_eq!(query(&cluster, &pod, "web.ns.svc.cluster.local").await, (0, 1));
-    assert_eq!(query(&cluster, &pod, "example.org").await, (3, 0));
+    assert_eq!(query(&pod, DNS_SERVICE, "web.ns.svc.cluster.local").await, (0, 1));
+    assert_eq!(query(&pod, NODE_DNS_SERVER, "web.ns.svc.cluster.local").await, (3, 0));
+    assert_eq!(query(&pod, DNS_SERVICE, "example.org").await, (3, 0));
     cluster.store.remove(&SERVICES, &ObjectKey::new("ns", "web"));
     assert!(cluster.store.get(&SERVICES, "ns", "web").is_none());
-    assert_eq!(query(&cluster, &pod, "web.ns.svc.cluster.local").await, (3, 0));
+    assert_eq!(query(&pod, DNS_SERVICE, "web.ns.svc.cluster.local").await, (3, 0));
     cluster.stop().await;
 }
 

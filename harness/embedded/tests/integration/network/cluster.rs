@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, PODS, SERVICES};
+use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, NODES, PODS, SERVICES};
 use embedded_apimachinery::{GroupResource, Store};
 use embedded_network::{ClusterNetwork, Delays, NodeIndex, PodAttachment};
 use serde_json::{Value, json};
@@ -39,6 +39,10 @@ impl Cluster {
         let cluster =
             Self { directory, network, store: Arc::new(Store::default()), shutdown: CancellationToken::new() };
         cluster.make(&NAMESPACES, "", json!({"metadata": {"name": "ns"}}));
+        for index in [1, 2] {
+            let spec = json!({"podCIDR": node(index).pod_cidr()});
+            cluster.make(&NODES, "", json!({"metadata": {"name": format!("node-{index}")}, "spec": spec}));
+        }
         let network = cluster.network.clone();
         let store = cluster.store.clone();
         let shutdown = cluster.shutdown.clone();

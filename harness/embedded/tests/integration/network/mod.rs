@@ -6,8 +6,9 @@ mod faults;
 mod policies;
 mod probe;
 mod rules;
+mod services;
 mod support;
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::concat([basics::tests(), faults::tests(), policies::tests(), rules::tests()])
+    live_test::concat([basics::tests(), faults::tests(), policies::tests(), rules::tests(), services::tests()])
 }

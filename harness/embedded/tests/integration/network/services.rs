@@ -1,0 +1,115 @@
+//! Where Services and host ports lead: traffic policies, session affinity, and UDP flows.
+
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use embedded_apimachinery::resource::{ENDPOINT_SLICES, PODS, SERVICES};
+use embedded_network::PodAttachment;
+use embedded_network::netns::NetNs;
+use serde_json::json;
+use tokio::net::UdpSocket;
+use tokio::time::timeout;
+
+use super::basics::{DEADLINE, WEB, ask, eventually, greet};
+use super::cluster::{Cluster, node};
+
+/// A cluster with the pod `client` on the first node, and a server on each node that greets with its name.
+async fn cluster_with_servers() -> (Cluster, [PodAttachment; 3]) {
+    let cluster = Cluster::start().await;
+    let client = cluster.attach("client", node(1)).await.unwrap();
+    let near = cluster.attach("near", node(1)).await.unwrap();
+    let far = cluster.attach("far", node(2)).await.unwrap();
+    greet(&near, "near").await;
+    greet(&far, "far").await;
+    (cluster, [client, near, far])
+}
+
+/// The names of the servers that answer 40 connections of a pod.
+async fn servers(cluster: &Cluster, pod: &str) -> Vec<String> {
+    let mut names = BTreeSet::new();
+    for _ in 0..40 {
+        names.extend(ask(cluster, pod, (WEB, 80)).await.unwrap().split(' ').next().map(str::to_owned));
+    }
+    Vec::from_iter(names)
+}
+
+async fn udp_socket(pod: &PodAttachment, port: u16) -> UdpSocket {
+    NetNs::open(&pod.netns).unwrap().bind_udp((Ipv4Addr::UNSPECIFIED, port).into()).await.unwrap()
+}
+
+/// Sends datagrams from one socket until `receiver` gets one.
+async fn send_until_received(sender: &UdpSocket, to: SocketAddr, receiver: &UdpSocket) {
+    let sending = async {
+        while timeout(Duration::from_millis(5), receiver.recv(&mut [0; 8])).await.is_err() {
+            sender.send_to(b"metric", to).await.unwrap();
+        }
+    };
+    timeout(DEADLINE, sending).await.expect("the flow has not moved to the receiver");
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn a_udp_flow_leaves_an_endpoint_that_is_gone() {
+    let (cluster, [client, near, far]) = cluster_with_servers().await;
+    let sender = udp_socket(&client, 4000).await;
+    cluster.serve("web", WEB, &[]);
+    for endpoint in [near, far] {
+        let receiver = udp_socket(&endpoint, 53).await;
+        cluster.set_endpoints("web", &[endpoint.address]);
+        send_until_received(&sender, (WEB, 53).into(), &receiver).await;
+    }
+    cluster.stop().await;
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn a_local_service_leads_to_the_endpoints_of_the_clients_node() {
+    let (cluster, [_, near, far]) = cluster_with_servers().await;
+    cluster.attach("other", node(2)).await.unwrap();
+    cluster.serve("web", WEB, &[]);
+    cluster.store.edit(&SERVICES, "ns", "web", |service| service["spec"]["internalTrafficPolicy"] = json!("Local"));
+    let on = |pod: &PodAttachment, node: &str| json!({"addresses": [pod.address], "nodeName": node});
+    let endpoints = json!([on(&near, "node-1"), on(&far, "node-2")]);
+    cluster.store.edit(&ENDPOINT_SLICES, "ns", "web", |slice| slice["endpoints"] = endpoints.clone());
+    eventually(&cluster, (WEB, 80).into(), Result::is_ok).await;
+    assert_eq!([servers(&cluster, "client").await, servers(&cluster, "other").await], [["near"], ["far"]]);
+    cluster.stop().await;
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn session_affinity_holds_until_its_timeout() {
+    let (cluster, [_, near, far]) = cluster_with_servers().await;
+    cluster.serve("web", WEB, &[]);
+    cluster.store.edit(&SERVICES, "ns", "web", |service| service["spec"]["sessionAffinity"] = json!("ClientIP"));
+    cluster.set_endpoints("web", &[near.address, far.address]);
+    eventually(&cluster, (WEB, 80).into(), Result::is_ok).await;
+    assert_eq!(servers(&cluster, "client").await.len(), 1);
+    let remembered = cluster.network.rules().await.unwrap();
+    assert!(remembered.contains("10.244.1.2 timeout 3h expires"), "{remembered}");
+    cluster.stop().await;
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn a_host_port_leads_to_the_pod_of_its_node() {
+    let (cluster, [client, _, far]) = cluster_with_servers().await;
+    cluster.store.edit(&PODS, "ns", "far", |pod| {
+        pod["spec"] = json!({"containers": [{"ports": [{"containerPort": 53, "hostPort": 8053}]}]});
+        pod["status"] = json!({"podIP": far.address});
+    });
+    let host_port = SocketAddr::from((node(2).address(), 8053));
+    eventually(&cluster, host_port, |reply| *reply == Ok(format!("far {}", client.address))).await;
+    assert_eq!(ask(&cluster, "far", host_port).await, Ok(format!("far {}", node(2).address())));
+    let refused = Err(std::io::ErrorKind::ConnectionRefused);
+    assert_eq!(ask(&cluster, "client", (node(1).address(), 8053)).await, refused);
+    cluster.store.edit(&PODS, "ns", "far", |pod| pod["status"]["phase"] = json!("Failed"));
+    eventually(&cluster, host_port, |reply| *reply == refused).await;
+    cluster.stop().await;
+}
+
+pub fn tests() -> Vec<live_test::Test> {
+    live_test::tests![
+        a_udp_flow_leaves_an_endpoint_that_is_gone,
+        a_local_service_leads_to_the_endpoints_of_the_clients_node,
+        session_affinity_holds_until_its_timeout,
+        a_host_port_leads_to_the_pod_of_its_node,
+    ]
+}
