@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use embedded_apimachinery::client::Client;
 use embedded_apimachinery::resource::{
-    API_SERVICES, ENDPOINT_SLICES, NAMESPACES, NETWORK_POLICIES, SERVICE_ACCOUNTS, STORAGE_CLASSES,
+    API_SERVICES, CLUSTER_TRUST_BUNDLES, ENDPOINT_SLICES, NAMESPACES, NETWORK_POLICIES, SERVICE_ACCOUNTS,
+    STORAGE_CLASSES,
 };
 use embedded_apimachinery::{GroupResource, Store};
 use embedded_images::service;
@@ -63,7 +64,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     port.open(network.namespace()).await.doing(|| "open the API server's port")?;
     let mut parts = Parts::default();
     let control_plane = start_control_plane(config, &network, &server_url, &mut parts).await?;
-    let store = parts.watch(&control_plane.client).await?;
+    let store = parts.watch(&control_plane.client, config.kubernetes.minor()).await?;
     let (catalogue, pulls) = catalogue(config)?;
     let nodes =
         Nodes::new(config, Arc::new(control_plane.client.clone()), store.clone(), network.clone(), catalogue.clone())?;
@@ -181,10 +182,12 @@ impl Parts {
     }
 
     /// Starts the watches, and returns their store once it has all objects.
-    async fn watch(&mut self, client: &Client) -> Result<Arc<Store>> {
+    async fn watch(&mut self, client: &Client, minor_version: u32) -> Result<Arc<Store>> {
         let store = Arc::<Store>::default();
         let mut lists = Vec::new();
-        for resource in WATCHED.into_iter().chain(ALSO_WATCHED) {
+        for resource in
+            WATCHED.into_iter().chain(ALSO_WATCHED).chain((minor_version >= 37).then_some(CLUSTER_TRUST_BUNDLES))
+        {
             let (listed, list) = oneshot::channel();
             let client = client.clone();
             let store = store.clone();

@@ -370,6 +370,13 @@ pub struct Programs {
     pub scheduler: PathBuf,
 }
 
+impl Programs {
+    /// The 34 of `1.34.3`.
+    pub(crate) fn minor(&self) -> u32 {
+        self.version.split('.').nth(1).and_then(|minor| minor.parse().ok()).unwrap_or_default()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

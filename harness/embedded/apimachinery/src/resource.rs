@@ -25,6 +25,8 @@ const fn resource(group: &'static str, resource: &'static str, kind: &'static st
 }
 
 pub const API_SERVICES: GroupResource = resource("apiregistration.k8s.io", "apiservices", "APIService");
+pub const CLUSTER_TRUST_BUNDLES: GroupResource =
+    resource("certificates.k8s.io", "clustertrustbundles", "ClusterTrustBundle");
 pub const CONFIG_MAPS: GroupResource = resource("", "configmaps", "ConfigMap");
 pub const CORE_EVENTS: GroupResource = resource("", "events", "Event");
 pub const ENDPOINT_SLICES: GroupResource = resource("discovery.k8s.io", "endpointslices", "EndpointSlice");
@@ -34,6 +36,8 @@ pub const NETWORK_POLICIES: GroupResource = resource("networking.k8s.io", "netwo
 pub const NODES: GroupResource = resource("", "nodes", "Node");
 pub const PERSISTENT_VOLUME_CLAIMS: GroupResource = resource("", "persistentvolumeclaims", "PersistentVolumeClaim");
 pub const PERSISTENT_VOLUMES: GroupResource = resource("", "persistentvolumes", "PersistentVolume");
+pub const POD_CERTIFICATE_REQUESTS: GroupResource =
+    resource("certificates.k8s.io", "podcertificaterequests", "PodCertificateRequest");
 pub const PODS: GroupResource = resource("", "pods", "Pod");
 pub const SECRETS: GroupResource = resource("", "secrets", "Secret");
 pub const SERVICE_ACCOUNTS: GroupResource = resource("", "serviceaccounts", "ServiceAccount");

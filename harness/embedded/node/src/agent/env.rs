@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use embedded_apimachinery::object::{self, Object};
 use serde_json::Value;
 
+use super::env_file;
 use super::fields::{self, NodeFacts};
 
 /// Looks up ConfigMaps, Secrets and Services of the pod's namespace.
@@ -15,6 +16,9 @@ pub trait Lookup {
     fn services(&self) -> Vec<Object>;
 }
 
+/// Reads a file, given the name of a volume and a path in it.
+pub type ReadFile<'a> = &'a dyn Fn(&str, &str) -> std::io::Result<String>;
+
 /// The variables of a container: those of Services, then `envFrom`, then `env`. Later ones override earlier ones. The
 /// error is the text of `CreateContainerConfigError`.
 pub fn resolve(
@@ -22,6 +26,7 @@ pub fn resolve(
     container: &Value,
     facts: &NodeFacts,
     lookup: &dyn Lookup,
+    read_file: ReadFile<'_>,
 ) -> Result<Vec<(String, String)>, String> {
     let mut services = BTreeMap::new();
     let has_service_links = pod.pointer("/spec/enableServiceLinks").and_then(Value::as_bool).unwrap_or(true);
@@ -41,6 +46,7 @@ pub fn resolve(
     for variable in object::list_at(container, "/env") {
         let name = object::str_at(variable, "/name").to_owned();
         let value = match variable.get("valueFrom") {
+            Some(from) if from["fileKeyRef"].is_object() => of_file(&from["fileKeyRef"], read_file)?,
             Some(from) => reference(pod, container, from, facts, lookup)?,
             None => {
                 let known = |name: &str| {
@@ -120,6 +126,37 @@ fn reference(
         Err(_) if object::bool_at(reference, "/optional") => Ok(None),
         Err(message) => Err(message),
     }
+}
+
+/// The value of a `fileKeyRef`. `None` if it is optional, and the file lacks the key or leaves it empty.
+fn of_file(reference: &Value, read_file: ReadFile<'_>) -> Result<Option<String>, String> {
+    let [volume, path, key] = ["/volumeName", "/path", "/key"].map(|field| object::str_at(reference, field));
+    let text = read_file(volume, path)
+        .map_err(|error| format!("failed to open environment variable file {path:?}: {error}"))?;
+    let value = env_file::value(&text, key).map_err(|why| format!("couldn't parse env file {path:?}: {why}"))?;
+    match value.filter(|value| !value.is_empty()) {
+        None if !object::bool_at(reference, "/optional") => {
+            Err(format!("environment variable key {key:?} not found in file {path:?}"))
+        }
+        value => Ok(value),
+    }
+}
+
+/// The container with `$(NAME)` expanded in the commands of its probes. Only the literal values of `env` count, so a
+/// variable from a Secret is empty.
+pub fn with_expanded_probes(container: &Value) -> Value {
+    let literal = |name: &str| {
+        let variable = object::list_at(container, "/env").iter().rfind(|variable| variable["name"] == name)?;
+        Some(object::str_at(variable, "/value").to_owned())
+    };
+    let mut expanded = container.clone();
+    for probe in ["startupProbe", "readinessProbe", "livenessProbe"] {
+        let command = expanded.pointer_mut(&format!("/{probe}/exec/command")).and_then(Value::as_array_mut);
+        for word in command.into_iter().flatten() {
+            *word = expand(word.as_str().unwrap_or_default(), literal).into();
+        }
+    }
+    expanded
 }
 
 /// The two kinds of objects that carry configuration.
@@ -240,7 +277,7 @@ mod tests {
     fn environment(container: Value) -> Result<BTreeMap<String, String>, String> {
         let pod = json!({"metadata": {"name": "p", "namespace": "ns"}, "spec": {}});
         let facts = NodeFacts { host_ip: IpAddr::from([1, 1, 1, 1]), pod_ip: None, allocatable: json!({}) };
-        resolve(&pod, &container, &facts, &Objects).map(|env| env.into_iter().collect())
+        resolve(&pod, &container, &facts, &Objects, &|_, _| Ok(String::new())).map(|env| env.into_iter().collect())
     }
 
     #[test]
@@ -278,5 +315,12 @@ mod tests {
     fn data_that_cannot_be_decoded_is_an_error_and_not_empty() {
         let secret = json!({"metadata": {"name": "s"}, "data": {"k": "not base64"}});
         assert_eq!(Kind::Secret.data(&secret), Err("the key k of Secret s is not base64".to_owned()));
+    }
+
+    #[test]
+    fn a_probe_sees_only_the_literal_values_of_variables() {
+        let env = json!([{"name": "PORT", "value": "7000"}, {"name": "KEY", "valueFrom": {}}]);
+        let container = json!({"env": env, "livenessProbe": {"exec": {"command": ["$(PORT):$(KEY):$(date)"]}}});
+        assert_eq!(with_expanded_probes(&container)["livenessProbe"]["exec"]["command"], json!(["7000::$(date)"]));
     }
 }

@@ -92,6 +92,7 @@ impl Worker {
                 tracing::warn!("pod {}: {error}", object::name(&self.pod));
             }
         }
+        runtime.release_pod(object::uid(&self.pod));
         if let Some(mut sandbox) = self.sandbox.take() {
             for error in sandbox.volumes.lose_power(&self.pod) {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));

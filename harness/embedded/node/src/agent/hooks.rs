@@ -32,44 +32,53 @@ pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Re
         return Ok(());
     }
     let dialer = NodeDialer(machine.network.clone());
+    if let Some(action) = handler.get("httpGet") {
+        return probe::call_hook(action, target, &dialer).await;
+    }
+    if handler.get("exec").is_none() {
+        return Err("invalid handler".to_owned());
+    }
     match probe::check(handler, target, &dialer, machine.runtime.as_ref()).await {
-        Outcome::Success => Ok(()),
+        Outcome::Success | Outcome::Warning(_) => Ok(()),
         Outcome::Failure(why) | Outcome::Errored(why) => Err(why),
     }
 }
 
-/// Runs a container's `postStart` hook, and stops the container if the hook fails. The worker keeps handling its
-/// messages while the hook runs.
-pub async fn post_start(worker: &mut Worker, index: usize, container: &Value) {
-    let Some(handler) = container.pointer("/lifecycle/postStart") else { return };
-    let Some(running) = worker.slots[index].running().cloned() else { return };
-    let Some(sandbox) = &worker.sandbox else { return };
-    let target = ProbeTarget::new(sandbox.attachment.address, running.id.clone(), container);
+/// Runs a container's `postStart` hook, and stops the container if the hook fails. Returns whether the container has
+/// started. The worker keeps handling its messages while the hook runs.
+pub async fn post_start(worker: &mut Worker, index: usize, container: &Value, target: &ProbeTarget) -> bool {
+    let handler = container.pointer("/lifecycle/postStart");
+    worker.slots[index].is_in_post_start = handler.is_some();
+    let Some(handler) = handler else { return true };
+    worker.publish();
     let machine = worker.node.machine.clone();
     let name = worker.slots[index].name.clone();
-    let mut hook = Box::pin(run(&machine, handler, &target));
+    let mut hook = Box::pin(run(&machine, handler, target));
     let result = loop {
         tokio::select! {
             result = &mut hook => break result,
             message = worker.inbox.recv() => match message {
                 Some(message) => Box::pin(worker.take(message)).await,
-                None => return,
+                None => return false,
             },
             () = worker.node.power.interrupted() => {
                 if !worker.node.power.awake().await {
-                    return;
+                    return false;
                 }
             }
         }
         // Stop waiting for the hook when the pod is terminating or the container has exited.
         let ending = worker.removed || object::is_deleting(&worker.pod);
-        if ending || worker.slots[index].running().is_none_or(|now| now.id != running.id) {
-            return;
+        if ending || worker.slots[index].running().is_none_or(|now| now.id != target.container_id) {
+            return false;
         }
     };
     if let Err(why) = result {
         worker.node.event("Warning", &worker.pod, &name, "FailedPostStartHook", format!("PostStartHook failed: {why}"));
         worker.node.event("Normal", &worker.pod, &name, "Killing", "FailedPostStartHook".into());
         worker.stop_container(&name, None);
+        return false;
     }
+    worker.slots[index].is_in_post_start = false;
+    true
 }

@@ -1,5 +1,6 @@
 //! Looks up a container's image in the catalogue, and produces the Events and waiting states of an image pull.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -13,6 +14,7 @@ use serde_json::Value;
 use super::context::Node;
 use super::launch::NotStarted;
 use super::slot::Slot;
+use super::volumes::unsupported;
 use crate::image::{ImageSpec, Lookup};
 
 /// How often a waiting container checks whether the download of its image has finished.
@@ -29,6 +31,28 @@ pub fn poll_download(node: &Node, pod: &Value, container: &Value, slot: &mut Slo
     }
     note_pulling(node, pod, image, slot, now);
     Some(now + POLL_INTERVAL)
+}
+
+/// As [`poll_download`], for the images that the pod mounts as volumes.
+pub fn poll_volume_downloads(node: &Node, pod: &Value) -> Option<Instant> {
+    let mut images =
+        object::list_at(pod, "/spec/volumes").iter().filter_map(|volume| volume["image"]["reference"].as_str());
+    let is_pulling =
+        |image| matches!(node.machine.catalogue.find_or_pull(image, || pull_secrets(node, pod)), Lookup::Pulling);
+    images.any(is_pulling).then(|| Instant::now() + POLL_INTERVAL)
+}
+
+/// The layers of an image that a pod mounts as a volume. No packaged program or stub can stand in for its files.
+pub fn volume_layers(node: &Node, pod: &Value, image: &str) -> Result<Vec<PathBuf>, String> {
+    let why = match node.machine.catalogue.find_or_pull(image, || pull_secrets(node, pod)) {
+        Lookup::Found(found) => match &found.real {
+            Some(real) => return Ok(real.layers.clone()),
+            None => "only a stand-in is available".to_owned(),
+        },
+        Lookup::Pulling => return Err(format!("the image {image} is being pulled")),
+        Lookup::Failed { message, .. } => message,
+    };
+    Err(unsupported(&format!("a volume without its image {image}: {why}")))
 }
 
 fn note_pulling(node: &Node, pod: &Value, image: &str, slot: &mut Slot, now: Instant) {

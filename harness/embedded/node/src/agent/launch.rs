@@ -18,7 +18,7 @@ use super::fields::NodeFacts;
 use super::network::Attachment;
 use super::slot::{Running, Slot, State, Terminated};
 use super::volumes::Volumes;
-use super::{env, ids, mounts, security};
+use super::{env, ids, mounts, pod_files, security};
 use crate::image::{Accounts, ImageSpec, busybox};
 use crate::programs::is_installed;
 use crate::runtime::{
@@ -78,6 +78,7 @@ pub async fn start(
     slot.container_id = format!("containerd://{}", hash(&config.id));
     let synthetic_digest = || format!("sha256:{}", hash(object::str_at(container, "/image")));
     slot.image_id = image.real.as_ref().map_or_else(synthetic_digest, |real| real.digest.clone());
+    slot.applied = container.clone().into();
     slot.stop_signal = image.stop_signal();
     slot.user = Some(config.user.clone());
     slot.state = match started {
@@ -118,7 +119,8 @@ fn container_config(
     slot: &Slot,
 ) -> Result<ContainerConfig, String> {
     let lookup = NamespaceLookup { store: node.machine.store.as_ref(), namespace: object::namespace(pod) };
-    let variables = env::resolve(pod, container, &sandbox.facts, &lookup)?;
+    let variables =
+        env::resolve(pod, container, &sandbox.facts, &lookup, &|volume, path| sandbox.volumes.read(volume, path))?;
     let accounts = image.real.as_ref().map_or_else(Accounts::debian_defaults, |real| real.accounts.clone());
     let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;
     // Add the primary group to the additional groups, as containerd does since CVE-2023-25173.
@@ -132,10 +134,7 @@ fn container_config(
         return Err("failed to generate spec: no command specified".to_owned());
     }
     let mounts = all_mounts(node, pod, container, image, sandbox, slot, variable_value)?;
-    let hostname = match object::bool_at(pod, "/spec/hostNetwork") {
-        true => node.name.clone(),
-        false => mounts::hostname(pod),
-    };
+    let hostname = pod_files::kernel_hostname(pod)?;
     let home = accounts.user(&user.uid.to_string()).map_or("/", |account| account.home);
     let mut environment = vec![("HOME".to_owned(), home.to_owned()), ("HOSTNAME".to_owned(), hostname.clone())];
     environment.extend(busybox::environment(object::str_at(container, "/image"), image));
@@ -147,6 +146,7 @@ fn container_config(
     let host_access = node.machine.host_paths.are_of_machine();
     Ok(ContainerConfig {
         id: format!("{uid}-{}-{}", slot.name, slot.restarts),
+        pod: uid.to_owned(),
         cgroup: format!("{uid}/{}", slot.name),
         args,
         env: environment,
@@ -174,7 +174,7 @@ fn container_config(
         capabilities: security::capabilities(container),
         seccomp: security::wants_seccomp(pod, container),
         sysctls: security::sysctls(pod),
-        limits: limits(container, node.machine.has_volumes_in_memory && !pvc_names(pod).is_empty()),
+        limits: limits(node, pod, container),
         interaction: Interaction {
             stdin: object::bool_at(container, "/stdin"),
             stdin_once: object::bool_at(container, "/stdinOnce"),
@@ -230,8 +230,9 @@ fn all_mounts(
     // Drop the recipe's files that lie below a volume's mount path, since a volume hides the image's files there.
     let volumes = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/mountPath"));
     all.retain(|mount| !volumes.clone().any(|path| mount.target.starts_with(path)));
-    let pod_files = mounts::for_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
-    all.extend(pod_files.map_err(|error| format!("writing the pod's files: {error}"))?);
+    let hostname = pod_files::kernel_hostname(pod)?;
+    let files = pod_files::mounts(&directory.join("etc"), pod, &hostname, sandbox.attachment.address, container);
+    all.extend(files.map_err(|error| format!("writing the pod's files: {error}"))?);
     let source = termination_path(node, object::uid(pod), &slot.name, slot.restarts);
     let made = source.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&source, ""));
     made.and_then(|()| fs::set_permissions(&source, fs::Permissions::from_mode(0o666)))
@@ -241,12 +242,17 @@ fn all_mounts(
         path => path,
     };
     all.push(Mount { target: target.into(), kind: MountKind::Bind { source }, read_only: false });
-    all.extend(mounts::for_volumes(container, &sandbox.volumes, |text| env::expand(text, variable_value))?);
+    all.extend(mounts::for_volumes(container, &sandbox.volumes, variable_value)?);
     Ok(all)
 }
 
-fn limits(container: &Value, is_memory_unlimited: bool) -> Limits {
-    let amount = |pointer: &str| Quantity::parse(object::str_at(container, pointer));
+pub fn limits(node: &Node, pod: &Value, container: &Value) -> Limits {
+    let is_memory_unlimited = node.machine.has_volumes_in_memory && !pvc_names(pod).is_empty();
+    // A container without a limit of its own gets the pod's.
+    let amount = |pointer: &str| {
+        let of_pod = object::at(&pod["spec"], pointer).filter(|_| pointer.contains("/limits/"));
+        Quantity::parse(object::at(container, pointer).or(of_pod)?.as_str()?)
+    };
     let milli = |pointer: &str| amount(pointer).and_then(|quantity| i64::try_from(quantity.milli()).ok());
     Limits {
         memory_bytes: amount("/resources/limits/memory")

@@ -3,10 +3,11 @@
 //! - [`worker`]: one task per pod; `sync`: starts it; `stop`: terminates it; `launch`: starts one container
 //! - [`status`]: the pod's status, a pure function; `reporter`: writes it; [`slot`]: the state of each container
 //! - [`pulls`]: how long image pulls take; [`speed`]: how quickly nodes start pods
-//! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `tokens`, `images`:
+//! - `env`, `env_file`, `fields`, `security`, `ids`, `mounts`, `pod_files`, [`volumes`], `tokens`, `images`:
 //!   the parts of a container's configuration
 //! - `storage`: limits of local storage, and the eviction of pods that exceed them
-//! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
+//! - `admission`: pods that a node rejects; `changes`: new images and resources of running containers
+//! - `hooks`: lifecycle hooks; [`restart`]: what follows an exit; `backoff`: waits between restarts
 //! - [`power`], `switch`: stopping, freezing and disconnecting nodes, and bringing them back
 //! - `containers`: requests to kill, crash and pause containers; `faults`: how a pod's worker handles faults
 //! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
@@ -15,10 +16,14 @@
 //! - `message`: the events that a worker handles
 
 mod access;
+mod admission;
 mod backoff;
+mod certificates;
+mod changes;
 mod containers;
 pub mod context;
 mod env;
+mod env_file;
 mod faults;
 mod fields;
 mod hooks;
@@ -30,10 +35,12 @@ mod message;
 pub mod metrics;
 mod mounts;
 pub mod network;
+mod pod_files;
 pub mod power;
 pub mod pulls;
 mod references;
 mod reporter;
+pub mod restart;
 mod security;
 pub mod slot;
 pub mod speed;
@@ -51,7 +58,9 @@ use std::sync::Arc;
 
 use embedded_apimachinery::Status;
 use embedded_apimachinery::object::{self, Object, ObjectKey};
-use embedded_apimachinery::resource::{CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS};
+use embedded_apimachinery::resource::{
+    CLUSTER_TRUST_BUNDLES, CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS,
+};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 use tokio_util::sync::CancellationToken;
@@ -147,13 +156,16 @@ impl NodeAgent {
 
     /// Notifies pods when an object that their volumes or environments use has changed.
     async fn follow_sources(&self) {
-        let mut watcher = self.machine.store.watch(&[CONFIG_MAPS, SECRETS, PERSISTENT_VOLUME_CLAIMS]);
+        let mut watcher =
+            self.machine.store.watch(&[CONFIG_MAPS, SECRETS, PERSISTENT_VOLUME_CLAIMS, CLUSTER_TRUST_BUNDLES]);
         loop {
             let change = watcher.next().await;
             let ObjectKey { namespace, name } = ObjectKey::from_object(change.object());
             let reference = (change.resource, name);
             let uses_object = |(key, entry): &(&ObjectKey, &Entry)| {
-                key.namespace == namespace && entry.references.contain(&reference)
+                // Any pod may select a trust bundle by its labels.
+                reference.0 == CLUSTER_TRUST_BUNDLES
+                    || (key.namespace == namespace && entry.references.contain(&reference))
             };
             for (_, entry) in self.pods.lock().iter().filter(uses_object) {
                 let _ = entry.inbox.send(Message::Sources);

@@ -11,6 +11,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use super::backoff::Backoff;
+use super::restart::{AfterExit, RestartRules};
 use crate::runtime::{Exit, User};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +29,9 @@ pub enum Role {
 pub struct Slot {
     pub name: String,
     pub role: Role,
+    pub rules: RestartRules,
+    /// The specification with which the current or last run started, and to which it was resized.
+    pub applied: Arc<Value>,
     pub restarts: u32,
     pub state: State,
     /// The termination of the previous run.
@@ -51,9 +55,11 @@ pub struct Slot {
     /// Set if a fault has killed or paused the current or last run. The container then restarts at once, and that
     /// restart does not increase its back-off.
     pub is_disturbed: bool,
-    /// Set for a completed init container that must run again because a reboot of the node has destroyed the pod's
-    /// sandbox.
+    /// Set if the container must run again whatever its exit code: it was killed by a probe or for a new image, or the
+    /// whole pod starts again.
     pub must_rerun: bool,
+    /// Set while the `postStart` hook of the current run has not ended.
+    pub is_in_post_start: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -90,6 +96,8 @@ impl Slot {
         Self {
             name: object::str_at(container, "/name").to_owned(),
             role,
+            rules: RestartRules::from_container(container),
+            applied: Arc::default(),
             restarts: 0,
             state: State::Waiting { reason: reason.into(), message: String::new() },
             last: None,
@@ -105,6 +113,7 @@ impl Slot {
             kept_down: false,
             is_disturbed: false,
             must_rerun: false,
+            is_in_post_start: false,
         }
     }
 
@@ -154,16 +163,22 @@ impl Slot {
 
     /// Whether the container is to be started again after it has ended.
     pub fn restarts_after(&self, ended: &Terminated, pod_policy: &str) -> bool {
-        match (self.role, pod_policy) {
-            (Role::Ephemeral, _) => false,
-            (Role::Sidecar, _) => true,
-            (Role::Init, _) if self.must_rerun => true,
-            (Role::Init, "Never") => false,
-            (Role::Init, _) => ended.exit_code != 0,
-            (Role::Main, "Never") => false,
-            (Role::Main, "OnFailure") => ended.exit_code != 0,
-            (Role::Main, _) => true,
+        let after = self.rules.after(ended.exit_code, pod_policy);
+        match self.role {
+            Role::Ephemeral => false,
+            _ if self.must_rerun => true,
+            Role::Init if ended.exit_code == 0 => false,
+            _ => after != AfterExit::Stay,
         }
+    }
+
+    /// The slot as the pod's status shows it. A kubelet reports a container only after its `postStart` hook.
+    pub fn reported(&self) -> Self {
+        let mut slot = self.clone();
+        if slot.is_in_post_start && slot.running().is_some() {
+            slot.wait_for("ContainerCreating", "");
+        }
+        slot
     }
 }
 
@@ -206,6 +221,8 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
     if slots.iter().any(|slot| slot.role == Role::Main && will_run(slot)) {
         let is_completed_init = |slot: &&mut Slot| slot.role == Role::Init && slot.unblocks_next();
         slots.iter_mut().filter(is_completed_init).for_each(|slot| slot.must_rerun = true);
+        let has_ended_main = |slot: &&mut Slot| slot.role == Role::Main && slot.ended().is_some() && will_run(slot);
+        slots.iter_mut().filter(has_ended_main).for_each(|slot| slot.must_rerun = true);
     }
 }
 

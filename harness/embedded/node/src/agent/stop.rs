@@ -1,16 +1,19 @@
 //! Terminating containers: hooks, the stop signal of the image, and SIGKILL when the grace period is over.
+//!
+//! Each container goes through these steps by itself, as in the kubelet's `killContainer`. One without a hook gets its
+//! signal at once, whatever the hooks of the others do.
 
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::object;
-use embedded_apimachinery::timestamp;
 use futures::future::join_all;
+use tokio::sync::watch;
 
 use super::context::Node;
 use super::hooks;
 use super::message::Message;
 use super::power::Phase;
-use super::slot::{self, Role, Slot};
+use super::slot::{self, Role, Running, Slot};
 use super::storage;
 use super::worker::{Next, Worker};
 use crate::probe::ProbeTarget;
@@ -23,40 +26,21 @@ impl Worker {
     /// Terminates one container, with its `preStop` hook, in the background; its exit is reported like any other.
     /// `grace` is in seconds, by default the pod's.
     pub(super) fn stop_container(&self, name: &str, grace: Option<i64>) {
-        let slot = self.slots.iter().find(|slot| slot.name == name);
-        let Some((running, signal)) = slot.and_then(|slot| Some((slot.running()?.clone(), slot.stop_signal))) else {
-            return;
-        };
+        let Some(slot) = self.slots.iter().find(|slot| slot.name == name) else { return };
         let pod_grace = || object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30);
-        let grace = seconds(grace.unwrap_or_else(pod_grace));
+        let (_, deadline) = watch::channel(Instant::now() + seconds(grace.unwrap_or_else(pod_grace)));
+        let Some(stop) = self.stop(slot, vec![], deadline) else { return };
         let node = self.node.clone();
-        let runtime = self.node.machine.runtime.clone();
-        let pre_stop = self.pre_stop(&[name.to_owned()]);
-        let stop = async move {
-            let mut exit = running.exit;
-            let begun = Instant::now();
-            let _ = tokio::time::timeout(grace, pre_stop).await;
-            let _ = runtime.signal(&running.id, signal).await;
-            let left = grace.saturating_sub(begun.elapsed()).max(MIN_GRACE.min(grace));
-            if tokio::time::timeout(left, exit.wait_for(Option::is_some)).await.is_err() {
-                let _ = runtime.signal(&running.id, nix::libc::SIGKILL).await;
-            }
-        };
         tokio::spawn(async move { node.power.drive(stop).await });
     }
 
-    /// Terminates the whole pod. Stops the main containers first, then the sidecars in reverse order, and then tears
-    /// down the network and the volumes. Returns without the teardown if the node loses power meanwhile.
+    /// Terminates the whole pod, and then tears down the network and the volumes. Returns without the teardown if the
+    /// node loses power meanwhile.
     pub(super) async fn terminate(&mut self) {
-        let begun = Instant::now();
         // Publish the status while all containers still run, so that conditions that others have added, such as
         // `DisruptionTarget`, are put in the kubelet's order.
         self.publish();
-        let mains: Vec<String> = self.running(|slot| !matches!(slot.role, Role::Sidecar));
-        self.stop_all(mains, begun).await;
-        for sidecar in self.running(|slot| slot.role == Role::Sidecar).into_iter().rev() {
-            self.stop_all(vec![sidecar], begun).await;
-        }
+        self.stop_all().await;
         for (_, probe) in self.probes.drain() {
             probe.abort();
         }
@@ -69,55 +53,39 @@ impl Worker {
         self.publish();
     }
 
-    fn running(&self, wanted: impl Fn(&Slot) -> bool) -> Vec<String> {
+    pub(super) fn running(&self, wanted: impl Fn(&Slot) -> bool) -> Vec<String> {
         self.slots.iter().filter(|s| s.running().is_some() && wanted(s)).map(|slot| slot.name.clone()).collect()
     }
 
-    /// Returns the time at which the grace period ends and containers get SIGKILL, for a termination that started at
-    /// `begun`.
-    fn kill_time(&self, begun: Instant) -> Instant {
-        if self.removed {
-            return begun;
-        }
+    /// The pod's grace period. A repeated delete request may shorten it.
+    fn grace(&self) -> Duration {
         let default_grace = match &self.failure_reason {
             Some((reason, _)) if reason == storage::EVICTED => storage::GRACE,
             _ => object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30),
         };
-        let Some(requested_grace) = object::int_at(&self.pod, "/metadata/deletionGracePeriodSeconds") else {
-            return begun + seconds(default_grace);
-        };
-        // The deadline counts from the delete request, which may have been repeated with a shorter period.
-        let ends = object::deletion_timestamp(&self.pod).and_then(timestamp::parse);
-        let left = ends.and_then(|ends| (ends - chrono::Utc::now()).to_std().ok()).unwrap_or(Duration::ZERO);
-        (begun + seconds(requested_grace)).min(Instant::now() + left + Duration::from_secs(1))
+        seconds(object::int_at(&self.pod, "/metadata/deletionGracePeriodSeconds").unwrap_or(default_grace))
     }
 
-    /// Runs the `preStop` hooks of these containers, then sends their stop signals, and kills those that outlast the
-    /// grace period.
-    async fn stop_all(&mut self, names: Vec<String>, begun: Instant) {
-        if names.is_empty() {
-            return;
+    /// Stops all containers. Their hooks begin at once. A sidecar gets its signal after the other containers and the
+    /// sidecars that started later have ended. The containers of a pod whose object is gone are killed at once.
+    async fn stop_all(&mut self) {
+        let mut grace = self.grace();
+        let (shorten, deadline) = watch::channel(Instant::now() + grace);
+        let mut stops = Vec::new();
+        for (index, slot) in self.slots.iter().enumerate().filter(|(_, slot)| slot.running().is_some()) {
+            let ends_first = |(other_index, other): &(usize, &Slot)| {
+                slot.role == Role::Sidecar
+                    && (other.role == Role::Main || other.role == Role::Sidecar && *other_index > index)
+            };
+            let first =
+                self.slots.iter().enumerate().filter(ends_first).filter_map(|(_, other)| other.running().cloned());
+            stops.extend(self.stop(slot, first.collect(), deadline.clone()));
+            self.node.event("Normal", &self.pod, &slot.name, "Killing", format!("Stopping container {}", slot.name));
         }
-        for name in &names {
-            self.node.event("Normal", &self.pod, name, "Killing", format!("Stopping container {name}"));
-        }
-        let mut hooks = Box::pin(self.pre_stop(&names));
-        let mut signalled = false;
-        // Set once the hooks have finished. It extends a grace period that is shorter than `MIN_GRACE`.
-        let mut earliest_kill = None;
-        loop {
-            let still_running: Vec<String> = names.iter().filter(|name| self.is_running(name)).cloned().collect();
-            if still_running.is_empty() {
-                return;
-            }
-            let deadline = self.kill_time(begun).max(earliest_kill.unwrap_or(begun));
+        let mut stops = std::pin::pin!(join_all(stops));
+        while !self.removed {
             tokio::select! {
-                () = &mut hooks, if !signalled => {
-                    signalled = true;
-                    earliest_kill =
-                        Some((Instant::now() + MIN_GRACE).min(begun + MIN_GRACE.max(self.kill_time(begun) - begun)));
-                    self.signal(&still_running, |slot| slot.stop_signal).await;
-                }
+                _ = &mut stops => break,
                 message = self.inbox.recv() => match message {
                     Some(message) => self.handle_while_stopping(message).await,
                     None => return,
@@ -127,17 +95,49 @@ impl Worker {
                         return;
                     }
                 }
-                () = tokio::time::sleep_until(deadline.into()) => {
-                    self.signal(&still_running, |_| nix::libc::SIGKILL).await;
-                    self.await_exits(&still_running).await;
-                    return;
-                }
+            }
+            if self.grace() < grace {
+                grace = self.grace();
+                shorten.send_modify(|deadline| *deadline = (*deadline).min(Instant::now() + grace));
             }
         }
+        self.kill_now(&self.running(|_| true)).await;
     }
 
-    fn is_running(&self, name: &str) -> bool {
-        self.slots.iter().any(|slot| slot.name == name && slot.running().is_some())
+    /// The steps that stop one container: its `preStop` hook, waiting for the containers `first` to end, its stop
+    /// signal, and SIGKILL. `None` if the container does not run.
+    fn stop(
+        &self,
+        slot: &Slot,
+        first: Vec<Running>,
+        deadline: watch::Receiver<Instant>,
+    ) -> Option<impl Future<Output = ()> + Send + use<>> {
+        let Running { id, mut exit, .. } = slot.running()?.clone();
+        let hook = self.pre_stop(&slot.name, &id);
+        let signal = slot.stop_signal;
+        let runtime = self.node.machine.runtime.clone();
+        let steps = async move {
+            let turn = async {
+                hook.await;
+                for mut other in first {
+                    let _ = other.exit.wait_for(Option::is_some).await;
+                }
+            };
+            tokio::select! {
+                biased;
+                () = reached(deadline.clone()) => {}
+                () = turn => {}
+            }
+            let _ = runtime.signal(&id, signal).await;
+            tokio::join!(reached(deadline), tokio::time::sleep(MIN_GRACE));
+            let _ = runtime.signal(&id, nix::libc::SIGKILL).await;
+        };
+        Some(async move {
+            tokio::select! {
+                () = steps => {}
+                () = async { drop(exit.wait_for(Option::is_some).await) } => {}
+            }
+        })
     }
 
     /// Handles a message as usual; a container that exits now is not restarted.
@@ -145,58 +145,37 @@ impl Worker {
         Box::pin(self.take(message)).await;
     }
 
-    /// Waits for the exits of containers that were sent SIGKILL.
-    async fn await_exits(&mut self, names: &[String]) {
-        for name in names {
-            let Some(running) = self.slots.iter().find(|slot| slot.name == *name).and_then(Slot::running).cloned()
-            else {
-                continue;
-            };
-            let mut exit = running.exit;
-            let _ = exit.wait_for(Option::is_some).await;
-            self.note_exit(name, &running.id).await;
-        }
-    }
-
-    async fn signal(&self, names: &[String], signal: fn(&Slot) -> i32) {
-        for slot in self.slots.iter().filter(|slot| names.contains(&slot.name)) {
-            if let Some(running) = slot.running()
-                && let Err(error) = self.node.machine.runtime.signal(&running.id, signal(slot)).await
-            {
+    /// Sends SIGKILL to these containers, and waits for their exits.
+    pub(super) async fn kill_now(&mut self, names: &[String]) {
+        let named = self.slots.iter().filter(|slot| names.contains(&slot.name));
+        let victims: Vec<(String, Running)> =
+            named.filter_map(|slot| Some((slot.name.clone(), slot.running()?.clone()))).collect();
+        for (_, running) in victims.iter().filter(|(_, running)| running.exit.borrow().is_none()) {
+            if let Err(error) = self.node.machine.runtime.signal(&running.id, nix::libc::SIGKILL).await {
                 tracing::warn!("pod {}: {error}", object::name(&self.pod));
             }
         }
+        for (name, mut running) in victims {
+            let _ = running.exit.wait_for(Option::is_some).await;
+            self.note_exit(&name, &running.id).await;
+        }
     }
 
-    /// Runs the `preStop` hooks of these containers concurrently.
-    fn pre_stop(&self, names: &[String]) -> impl Future<Output = ()> + Send + 'static {
-        let machine = self.node.machine.clone();
+    /// Runs the `preStop` hook of the container that has this name and id.
+    fn pre_stop(&self, name: &str, id: &str) -> impl Future<Output = ()> + Send + use<> {
         let node = self.node.clone();
         let pod = self.pod.clone();
         let address = self.sandbox.as_ref().map(|sandbox| sandbox.attachment.address);
-        let removed = self.removed;
-        let running: Vec<(String, String)> = self
-            .slots
-            .iter()
-            .filter(|slot| names.contains(&slot.name))
-            .filter_map(|slot| Some((slot.name.clone(), slot.running()?.id.clone())))
-            .collect();
+        let name = name.to_owned();
+        let id = id.to_owned();
         async move {
-            let run = |(name, id): (String, String)| {
-                let machine = machine.clone();
-                let node = node.clone();
-                let pod = pod.clone();
-                async move {
-                    let container = slot::container(&pod, &name)?;
-                    let handler = container.pointer("/lifecycle/preStop").filter(|_| !removed)?;
-                    let target = ProbeTarget::new(address?, id, container);
-                    if let Err(why) = hooks::run(&machine, handler, &target).await {
-                        node.event("Warning", &pod, &name, "FailedPreStopHook", format!("PreStopHook failed: {why}"));
-                    }
-                    Some(())
-                }
-            };
-            join_all(running.into_iter().map(run)).await;
+            if let Some(container) = slot::container(&pod, &name)
+                && let Some(handler) = container.pointer("/lifecycle/preStop")
+                && let Some(address) = address
+                && let Err(why) = hooks::run(&node.machine, handler, &ProbeTarget::new(address, id, container)).await
+            {
+                node.event("Warning", &pod, &name, "FailedPreStopHook", format!("PreStopHook failed: {why}"));
+            }
         }
     }
 
@@ -207,6 +186,7 @@ impl Worker {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
             }
         }
+        self.node.machine.runtime.release_pod(&uid);
         self.node.machine.attached.release(&uid);
         if let Err(error) = self.node.machine.network.detach(&uid).await {
             tracing::warn!("network of pod {}: {error}", object::name(&self.pod));
@@ -237,6 +217,19 @@ pub(super) fn remove_files(node: &Node, pod_uid: &str) {
         && error.kind() != std::io::ErrorKind::NotFound
     {
         tracing::warn!("removing {}: {error}", directory.display());
+    }
+}
+
+/// Waits until a deadline that may still be moved.
+async fn reached(mut deadline: watch::Receiver<Instant>) {
+    loop {
+        let time = *deadline.borrow_and_update();
+        tokio::select! {
+            biased;
+            () = std::future::ready(()), if time <= Instant::now() => return,
+            () = tokio::time::sleep_until(time.into()) => return,
+            Ok(()) = deadline.changed() => {}
+        }
     }
 }
 

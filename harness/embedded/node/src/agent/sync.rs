@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use embedded_apimachinery::object;
-use embedded_apimachinery::resource::NODES;
+use embedded_apimachinery::resource::{CLUSTER_TRUST_BUNDLES, NODES};
 use serde_json::Value;
 
 use super::backoff;
 use super::context::NamespaceLookup;
+use super::env;
 use super::fields::NodeFacts;
 use super::hooks;
 use super::images;
@@ -16,7 +17,7 @@ use super::message::Message;
 use super::network::Attachment;
 use super::power::Phase;
 use super::references::References;
-use super::slot::{self, Role, Slot, State};
+use super::slot::{self, Role, Running, Slot, State};
 use super::storage;
 use super::volumes;
 use super::volumes::attached::{self, InUse, NodeState};
@@ -60,11 +61,14 @@ impl Worker {
         if let Err(next) = self.make_sandbox().await {
             return next;
         }
+        self.restart_all_if_asked().await;
+        self.apply_changes().await;
         let is_connected = self.node.power.phase() == Phase::On;
-        if is_connected && self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await {
+        if is_connected && self.renew_credentials().await {
             self.refresh_volumes();
         }
-        let mut wake = deadline.into_iter().chain(self.tokens.due_at().filter(|_| is_connected)).min();
+        let renewals = [self.tokens.due_at(), self.certificates.due_at()].into_iter().flatten();
+        let mut wake = deadline.into_iter().chain(renewals.filter(|_| is_connected)).min();
         let mut wake_by = |time: Instant| wake = Some(wake.map_or(time, |wake: Instant| wake.min(time)));
         for name in self.due() {
             if !self.node.power.phase().runs() {
@@ -77,6 +81,10 @@ impl Worker {
             }
             if let Some(time) = self.bring_up(&name).await {
                 wake_by(time);
+            }
+            if self.removed || object::is_deleting(&self.pod) {
+                // The pod was deleted during a `postStart` hook.
+                return self.end().await;
             }
         }
         if status_is_final(self) {
@@ -143,7 +151,11 @@ impl Worker {
             // If the volume is released before that time, the release triggers another sync.
             return Err(until.map_or(Next::Wait, Next::At));
         }
-        self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await;
+        self.renew_credentials().await;
+        if let Some(again) = images::poll_volume_downloads(&self.node, &self.pod) {
+            self.publish();
+            return Err(Next::At(again));
+        }
         let mut volumes = self.node.volumes_of(&self.pod);
         let facts = NodeFacts { host_ip: self.node.address, pod_ip: None, allocatable: self.node.allocatable.clone() };
         let mounted = with_sources(self, &facts, |sources, worker| {
@@ -176,6 +188,13 @@ impl Worker {
                 Err(self.retry_sandbox())
             }
         }
+    }
+
+    /// Requests the tokens and certificates that are due. Returns whether volumes may have to be rewritten.
+    async fn renew_credentials(&mut self) -> bool {
+        let machine = &self.node.machine;
+        let has_new_tokens = self.tokens.renew(machine.api.as_ref(), &self.pod).await;
+        self.certificates.renew(machine.api.as_ref(), &machine.store, &self.pod).await || has_new_tokens
     }
 
     /// Attaches those of the pod's volumes that only one node or pod can use at a time. If one is in use elsewhere, the
@@ -233,7 +252,8 @@ impl Worker {
     }
 
     fn main_has_run(&self) -> bool {
-        self.slots.iter().any(|slot| slot.role == Role::Main && (slot.running().is_some() || slot.ended().is_some()))
+        let has_run = |slot: &Slot| slot.running().is_some() || (slot.ended().is_some() && !slot.must_rerun);
+        self.slots.iter().any(|slot| slot.role == Role::Main && has_run(slot))
     }
 
     /// Returns the time at which the simulated image pull for a container's first start finishes, or `None` if the
@@ -257,8 +277,7 @@ impl Worker {
         }
         let now = Instant::now();
         if let Some(ended) = slot.ended().cloned() {
-            let done = slot.role == Role::Init && ended.exit_code == 0 && !slot.must_rerun;
-            if done || !slot.restarts_after(&ended, object::str_at(&pod, "/spec/restartPolicy")) {
+            if !slot.restarts_after(&ended, object::str_at(&pod, "/spec/restartPolicy")) {
                 return None;
             }
             if let Some((remaining, wait)) = slot.backoff.remaining(ended.at, now) {
@@ -276,11 +295,16 @@ impl Worker {
             return Some(now + remaining);
         }
         if let Some(again) = images::poll_download(&self.node, &pod, container, slot, now) {
+            if slot.must_rerun {
+                self.publish();
+            }
             return Some(again);
         }
         match self.start(index, &pod, container).await {
             // The runtime refused to start the container. That counts as an immediate exit, so sync again at once.
             Ok(()) if self.slots[index].running().is_none() => Some(Instant::now()),
+            // The messages that arrived during the hook were taken without a sync.
+            Ok(()) if container.pointer("/lifecycle/postStart").is_some() => Some(Instant::now()),
             Ok(()) => None,
             Err(failure) => Some(self.note_failure(index, &pod, failure)),
         }
@@ -304,6 +328,7 @@ impl Worker {
         let target = self.target_process(container)?;
         let slot = &mut self.slots[index];
         let Some(sandbox) = &self.sandbox else { return Ok(()) };
+        let address = sandbox.attachment.address;
         let image = images::pull(&self.node, pod, container, slot)?;
         let previous = slot.ended().cloned();
         let runs_before = slot.restarts;
@@ -324,8 +349,11 @@ impl Worker {
         if let Some(running) = slot.running() {
             let id = running.id.clone();
             self.freeze_with_node(&id).await;
-            self.watch(index, pod, container);
-            hooks::post_start(self, index, container).await;
+            let target = ProbeTarget::new(address, id, container);
+            self.watch_exit(index);
+            if hooks::post_start(self, index, container, &target).await {
+                self.probe(index, container, target);
+            }
         }
         self.publish();
         Ok(())
@@ -345,33 +373,33 @@ impl Worker {
         running.map(|running| Some(running.pid)).ok_or_else(missing)
     }
 
-    /// Watches a container that has just started: waits for its exit and runs its probes.
-    fn watch(&mut self, index: usize, pod: &Value, container: &Value) {
-        let slot = &mut self.slots[index];
-        let Some(running) = slot.running().cloned() else { return };
-        let Some(sandbox) = &self.sandbox else { return };
-        let name = slot.name.clone();
-        let id = running.id.clone();
-        let has_probes =
-            ["startupProbe", "readinessProbe", "livenessProbe"].iter().any(|kind| container.get(*kind).is_some());
-        slot.started = container.get("startupProbe").is_none();
-        slot.ready = slot.started && container.get("readinessProbe").is_none();
+    /// Tells the worker when a container that has just started exits.
+    fn watch_exit(&self, index: usize) {
+        let slot = &self.slots[index];
+        let Some(Running { id, mut exit, .. }) = slot.running().cloned() else { return };
         let outbox = self.outbox.clone();
-        let mut exit = running.exit;
-        let exited = Message::Exited { container: name.clone(), id: id.clone() };
+        let exited = Message::Exited { container: slot.name.clone(), id };
         tokio::spawn(async move {
             let _ = exit.wait_for(Option::is_some).await;
             let _ = outbox.send(exited);
         });
-        if !has_probes {
+    }
+
+    /// Runs the probes of a container whose `postStart` hook has ended.
+    fn probe(&mut self, index: usize, container: &Value, target: ProbeTarget) {
+        let slot = &mut self.slots[index];
+        let name = slot.name.clone();
+        let id = target.container_id.clone();
+        slot.started = container.get("startupProbe").is_none();
+        slot.ready = slot.started && container.get("readinessProbe").is_none();
+        if ["startupProbe", "readinessProbe", "livenessProbe"].iter().all(|kind| container.get(*kind).is_none()) {
             return;
         }
-        let target = ProbeTarget::new(sandbox.attachment.address, id.clone(), container);
-        let container = container.clone();
+        let container = env::with_expanded_probes(container);
         let outbox = self.outbox.clone();
         let node = self.node.clone();
         let machine = self.node.machine.clone();
-        tracing::debug!("probing container {name} of pod {}", object::name(pod));
+        tracing::debug!("probing container {name} of pod {}", object::name(&self.pod));
         let probing = tokio::spawn(async move {
             let (sender, mut reports) = tokio::sync::mpsc::unbounded_channel();
             let dialer = hooks::NodeDialer(machine.network.clone());
@@ -418,5 +446,19 @@ fn with_sources<T>(worker: &Worker, facts: &NodeFacts, action: impl FnOnce(&Sour
     let namespace = object::namespace(pod);
     let lookup = NamespaceLookup { store: worker.node.machine.store.as_ref(), namespace };
     let token = |audience: &str, seconds: i64| worker.tokens.get(audience, seconds);
-    action(&Sources { pod, facts, lookup: &lookup, token: &token }, worker)
+    let certificate = |source: &Value| worker.certificates.get(source);
+    let layers = |image: &str| images::volume_layers(&worker.node, pod, image);
+    let trust_bundles = &worker.node.machine.store.list(&CLUSTER_TRUST_BUNDLES, None);
+    action(
+        &Sources {
+            pod,
+            facts,
+            lookup: &lookup,
+            token: &token,
+            certificate: &certificate,
+            layers: &layers,
+            trust_bundles,
+        },
+        worker,
+    )
 }

@@ -17,6 +17,8 @@ use embedded_apimachinery::timestamp;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 
+use super::admission;
+use super::certificates::Certificates;
 use super::context::Node;
 use super::launch::{self, Sandbox};
 use super::message::Message;
@@ -37,6 +39,7 @@ pub struct Worker {
     /// The pod's address, which it keeps after termination.
     pub(super) address: Option<IpAddr>,
     pub(super) tokens: Tokens,
+    pub(super) certificates: Certificates,
     pub(super) reporter: Reporter,
     /// The earliest time at which the sandbox is created, after the node's simulated start delay.
     pub(super) due_at: Instant,
@@ -49,6 +52,8 @@ pub struct Worker {
     pub(super) started_at: DateTime<Utc>,
     /// `status.reason` and `status.message`, once the pod is evicted or has exceeded its deadline.
     pub(super) failure_reason: Option<(String, String)>,
+    /// Whether a restart rule is killing all containers.
+    pub(super) is_restarting_all: bool,
     /// Pending replies to requests to crash a container.
     pub(super) crash_replies: Vec<(String, oneshot::Sender<Result<(), String>>)>,
     /// No container starts before this time, because a fault has killed the pod and is about to delete it.
@@ -118,6 +123,7 @@ impl Worker {
             due_at: Instant::now() + start_delay(&node, &pod),
             address: object::str_at(&pod, "/status/podIP").parse().ok(),
             tokens: Tokens::default(),
+            certificates: Certificates::default(),
             reporter: Reporter::start(node.clone(), pod.clone()),
             node,
             slots,
@@ -129,6 +135,7 @@ impl Worker {
             probes: HashMap::new(),
             started_at: started.unwrap_or_else(Utc::now),
             failure_reason: None,
+            is_restarting_all: false,
             crash_replies: Vec::new(),
             killed_until: None,
             settled: None,
@@ -150,6 +157,11 @@ impl Worker {
             // A disconnected kubelet has not received this pod yet.
             self.needs_catch_up = true;
             self.node.power.connected().await;
+        }
+        let others = || self.node.machine.store.list(&PODS, None);
+        if let Some((reason, why)) = admission::rejection(&self.pod, others).filter(|_| !ended_before) {
+            self.node.recorder.warning(&self.pod, reason, why.clone());
+            self.failure_reason = Some((reason.into(), format!("Pod was rejected: {why}")));
         }
         loop {
             if !self.node.power.awake().await {
@@ -217,11 +229,19 @@ impl Worker {
             // After catching up, older changes may still be in the inbox.
             Message::Pod(pod) if object::resource_version(&pod) < object::resource_version(&self.pod) => {}
             Message::Pod(pod) => {
-                self.pod = pod;
+                let before = std::mem::replace(&mut self.pod, pod);
                 self.add_ephemeral();
-                // Publish the status again if another client may have changed the condition of a readiness gate, or has
-                // marked the pod not ready.
-                if !self.pod["spec"]["readinessGates"].is_null() || self.was_marked_not_ready() {
+                // Volumes of the downward API show these fields.
+                let shown = ["/metadata/labels", "/metadata/annotations", "/metadata/generation"];
+                if shown.iter().any(|field| before.pointer(field) != self.pod.pointer(field)) {
+                    self.refresh_volumes();
+                }
+                // Publish the status again if another client has changed the spec or marked the pod not ready, or may
+                // have changed the condition of a readiness gate.
+                let is_new_generation = object::generation(&before) != object::generation(&self.pod);
+                let has_new_spec =
+                    is_new_generation && !object::is_deleting(&self.pod) && !object::pod_is_terminal(&self.pod);
+                if has_new_spec || !self.pod["spec"]["readinessGates"].is_null() || self.was_marked_not_ready() {
                     self.publish();
                 }
             }
@@ -294,7 +314,10 @@ impl Worker {
         for (_, done) in self.crash_replies.extract_if(.., |(kept_down, _)| kept_down == container) {
             let _ = done.send(Ok(()));
         }
-        self.publish();
+        // A kubelet replaces such a container within one sync, so no status shows the gap.
+        if !self.is_being_replaced(container) {
+            self.publish();
+        }
     }
 
     /// The content of the container's termination message file, or else the log tail with `FallbackToLogsOnError`.
@@ -329,11 +352,18 @@ impl Worker {
                 node.event("Warning", &pod, container, "Unhealthy", message);
                 return;
             }
+            Report::Warning(message) => {
+                node.event("Warning", &pod, container, "ProbeWarning", message);
+                return;
+            }
             // A terminating pod is not restarted.
             Report::Dead(_) if object::is_deleting(&pod) => return,
             Report::Dead(kind) => {
                 let probe = kind.to_string().to_lowercase();
-                let text = format!("Container {container} failed {probe} probe, will be restarted");
+                // With the policy `OnFailure`, the container restarts even if it exits with code 0.
+                slot.must_rerun = slot.rules.policy(object::str_at(&pod, "/spec/restartPolicy")) != "Never";
+                let consequence = if slot.must_rerun { ", will be restarted" } else { "" };
+                let text = format!("Container {container} failed {probe} probe{consequence}");
                 node.event("Normal", &pod, container, "Killing", text);
                 let specified = slot::container(&pod, container);
                 let grace = format!("/{probe}Probe/terminationGracePeriodSeconds");
@@ -352,6 +382,7 @@ impl Worker {
             sandbox_ready: self.sandbox.is_some(),
             stopped_for_good: self.settled.is_some(),
             settled: self.settled.is_some(),
+            is_restarting_all: self.is_restarting_all,
             failure_reason: self.failure_reason.clone(),
         }
     }
@@ -359,12 +390,13 @@ impl Worker {
     /// Reports the status, and updates the snapshot for logs and exec.
     pub(super) fn publish(&mut self) {
         *self.directory.lock() = self.slots.iter().map(|slot| (slot.name.clone(), slot.clone())).collect();
-        let status = status::render(&self.pod, &self.slots, &self.facts());
+        let reported: Vec<Slot> = self.slots.iter().map(Slot::reported).collect();
+        let status = status::render(&self.pod, &reported, &self.facts());
         // A frozen or disconnected node reports nothing until it is back.
         self.status_pending = self.node.power.phase() != Phase::On;
         if !self.removed && !self.status_pending {
             self.reported_ready = object::pod_is_ready(&serde_json::json!({"status": status}));
-            self.reporter.report(self.slots.clone(), self.facts());
+            self.reporter.report(reported, self.facts());
         }
     }
 }

@@ -10,6 +10,8 @@ use tokio::net::TcpStream;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Success,
+    /// A success that deserves an event, which has this message.
+    Warning(String),
     /// The Kubernetes message that follows `Readiness probe failed: ` in an event.
     Failure(String),
     /// The attempt could not be made, so the container's health is unknown.
@@ -27,7 +29,6 @@ pub trait Dialer: Send + Sync {
 pub(super) struct Address {
     /// The host that the handler names; the pod's address by default.
     pub host: String,
-    pub ip: IpAddr,
     pub port: u16,
 }
 
@@ -35,7 +36,11 @@ impl Address {
     /// Connects to the address. Errors are worded as in Go, such as
     /// `dial tcp 10.1.2.3:80: connect: connection refused`.
     pub async fn dial(&self, network: &dyn Dialer) -> Result<TcpStream, String> {
-        let ip = self.host.parse().unwrap_or(self.ip);
+        // The node resolves the name, and knows no name of the cluster.
+        let ip = match self.host.as_str() {
+            "localhost" => IpAddr::from([127, 0, 0, 1]),
+            host => host.parse().map_err(|_| format!("dial tcp: lookup {host}: no such host"))?,
+        };
         let to = SocketAddr::new(ip, self.port);
         network.connect(to).await.map_err(|error| format!("dial tcp {to}: {}", reason(&error)))
     }

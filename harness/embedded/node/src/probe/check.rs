@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use embedded_apimachinery::object::{int_at, list_at, str_at};
 use serde_json::Value;
+use tokio::time::Instant;
 
 use super::attempt::{Address, Dialer, Outcome, ProbeFuture, within};
 use super::{exec, grpc, http};
@@ -19,14 +20,25 @@ pub struct ProbeTarget {
     pub container_id: String,
     /// Named ports of the container.
     pub ports: BTreeMap<String, u16>,
+    /// When the container started. Initial delays count from this time, even if a hook or a startup probe ran first.
+    pub started_at: Instant,
 }
 
 impl ProbeTarget {
-    /// `container` is the container's entry in the pod's spec.
+    /// The target for a container that has just started. `container` is its entry in the pod's spec.
     pub fn new(pod_ip: IpAddr, container_id: impl Into<String>, container: &Value) -> Self {
         let port = |port: &Value| Some((port["name"].as_str()?.to_owned(), number(port.get("containerPort")?)?));
         let ports = list_at(container, "/ports").iter().filter_map(port).collect();
-        Self { pod_ip, container_id: container_id.into(), ports }
+        Self { pod_ip, container_id: container_id.into(), ports, started_at: Instant::now() }
+    }
+
+    /// The address that an action names. Its host is the pod by default.
+    fn address(&self, action: &Value) -> Result<Address, String> {
+        let host = match str_at(action, "/host") {
+            "" => self.pod_ip.to_string(),
+            host => host.to_owned(),
+        };
+        Ok(Address { host, port: self.port(&action["port"])? })
     }
 
     /// Resolves a port that is given by number or by name (an `IntOrString`).
@@ -62,18 +74,15 @@ pub async fn check(
         _ if handler.get("grpc").is_some() => (&handler["grpc"], grpc::check),
         _ => return Outcome::Errored("missing probe handler".into()),
     };
-    let address = match target.port(&action["port"]) {
-        Ok(port) => Address { host: host(action, target.pod_ip), ip: target.pod_ip, port },
-        Err(why) => return Outcome::Errored(why),
-    };
-    run_probe(action, address, network, limit).await
+    match target.address(action) {
+        Ok(address) => run_probe(action, address, network, limit).await,
+        Err(why) => Outcome::Errored(why),
+    }
 }
 
-fn host(action: &Value, pod_ip: IpAddr) -> String {
-    match str_at(action, "/host") {
-        "" => pod_ip.to_string(),
-        host => host.to_owned(),
-    }
+/// Sends the request of an `httpGet` hook. Any answer is a success, whatever its status.
+pub async fn call_hook(action: &Value, target: &ProbeTarget, network: &dyn Dialer) -> Result<(), String> {
+    http::call_hook(action, &target.address(action)?, network).await
 }
 
 fn tcp_boxed<'a>(_: &'a Value, to: Address, network: &'a dyn Dialer, limit: Option<Duration>) -> ProbeFuture<'a> {
@@ -101,7 +110,7 @@ mod tests {
     async fn http_is_judged_by_its_status() {
         for (status, expected) in [
             ("200 OK", Outcome::Success),
-            ("302 Found", Outcome::Success),
+            ("302 Found", Outcome::Warning("Probe terminated redirects, Response body: ".into())),
             ("503 Service Unavailable", Outcome::Failure("HTTP probe failed with statuscode: 503".into())),
         ] {
             let server = Server::answering(format!("HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n")).await;
@@ -112,6 +121,34 @@ mod tests {
             assert!(request.starts_with("get /health?a=b http/1.1\r\n"), "{request}");
             assert!(request.contains("x-probe: yes\r\n") && request.contains("user-agent: kube-probe/"), "{request}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_redirect_is_followed_on_the_same_host_only() {
+        for (host, expected) in [
+            ("127.0.0.1", Outcome::Failure("HTTP probe failed with statuscode: 404".into())),
+            ("login.example", Outcome::Warning("Probe terminated redirects, Response body: moved".into())),
+        ] {
+            let last = Server::answering("HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n".to_owned()).await;
+            let location = format!("location: http://{host}:{}/login", last.port);
+            let first = format!("HTTP/1.1 302 Found\r\n{location}\r\ncontent-length: 5\r\n\r\nmoved");
+            let first = Server::answering(first).await;
+            assert_eq!(run_probe(json!({"httpGet": {"port": first.port}}), &[]).await, expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_hook_succeeds_with_any_answer() {
+        let server = Server::answering("HTTP/1.1 500 Oops\r\ncontent-length: 0\r\n\r\n".to_owned()).await;
+        let target = ProbeTarget::new([127, 0, 0, 1].into(), "c", &json!({}));
+        assert_eq!(call_hook(&json!({"port": server.port}), &target, &Loopback).await, Ok(()));
+        assert!(call_hook(&json!({"port": Server::closed_port().await}), &target, &Loopback).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn a_host_name_is_not_the_pod() {
+        let probe = json!({"tcpSocket": {"host": "web", "port": Server::silent().await.port}});
+        assert_eq!(run_probe(probe, &[]).await, Outcome::Failure("dial tcp: lookup web: no such host".into()));
     }
 
     #[tokio::test]

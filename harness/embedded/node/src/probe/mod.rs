@@ -18,6 +18,6 @@ mod tls;
 pub mod tracker;
 
 pub use attempt::{Dialer, Outcome};
-pub use check::{ProbeTarget, check};
+pub use check::{ProbeTarget, call_hook, check};
 pub use schedule::{Report, run};
 pub use tracker::{Changed, Kind, Tracker};

@@ -28,6 +28,8 @@ pub enum Report {
         kind: Kind,
         message: String,
     },
+    /// An attempt has succeeded with this text of a `ProbeWarning` event.
+    Warning(String),
     /// The container must be killed: its liveness or startup probe reached the failure threshold. This is the last
     /// report.
     Dead(Kind),
@@ -43,8 +45,7 @@ pub async fn run(
     runtime: &dyn ContainerRuntime,
     reports: &UnboundedSender<Report>,
 ) {
-    let started_at = Instant::now();
-    let worker = |kind, probe| Worker { kind, probe, target, network, runtime, reports, started_at };
+    let worker = |kind, probe| Worker { kind, probe, target, network, runtime, reports };
     if let Some(probe) = container.get("startupProbe")
         && !worker(Kind::Startup, probe).until_passed().await
     {
@@ -76,8 +77,6 @@ struct Worker<'a> {
     network: &'a dyn Dialer,
     runtime: &'a dyn ContainerRuntime,
     reports: &'a UnboundedSender<Report>,
-    /// When the container started: initial delays count from this time, even if a startup probe ran first.
-    started_at: Instant,
 }
 
 impl Worker<'_> {
@@ -139,7 +138,7 @@ impl Worker<'_> {
         }
         for after in early_attempts(period(self.probe)) {
             tokio::time::sleep_until(self.window_opens() + after).await;
-            if self.attempt().await == Outcome::Success {
+            if matches!(self.attempt().await, Outcome::Success | Outcome::Warning(_)) {
                 return true;
             }
         }
@@ -151,11 +150,15 @@ impl Worker<'_> {
     fn window_opens(&self) -> Instant {
         let delay = seconds(self.probe, "/initialDelaySeconds");
         let default_delay = if self.kind == Kind::Liveness { period(self.probe) } else { Duration::ZERO };
-        self.started_at + delay.unwrap_or(default_delay)
+        self.target.started_at + delay.unwrap_or(default_delay)
     }
 
     async fn attempt(&self) -> Outcome {
-        check(self.probe, self.target, self.network, self.runtime).await
+        let outcome = check(self.probe, self.target, self.network, self.runtime).await;
+        if let Outcome::Warning(text) = &outcome {
+            let _ = self.reports.send(Report::Warning(format!("{} probe warning: {text}", self.kind)));
+        }
+        outcome
     }
 }
 
@@ -169,7 +172,7 @@ fn early_attempts(period: Duration) -> impl Iterator<Item = Duration> {
 /// The event's message for an attempt that did not succeed.
 fn message(kind: Kind, outcome: &Outcome) -> Option<String> {
     match outcome {
-        Outcome::Success => None,
+        Outcome::Success | Outcome::Warning(_) => None,
         Outcome::Failure(why) => Some(format!("{kind} probe failed: {why}")),
         Outcome::Errored(why) => Some(format!("{kind} probe errored and resulted in unknown state: {why}")),
     }

@@ -28,6 +28,9 @@ pub async fn connect(stream: TcpStream, host: &str) -> Result<TlsStream<TcpStrea
 struct AnyServer;
 
 impl Trust for AnyServer {
+    // Checking a signature parses the certificate, and rustls refuses those of X.509 version 1.
+    const CHECKS_SIGNATURES: bool = false;
+
     fn judge(&self, _: &Presented<'_>) -> Result<(), rustls::Error> {
         Ok(())
     }

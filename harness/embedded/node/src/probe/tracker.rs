@@ -55,7 +55,7 @@ impl Tracker {
     /// Records an outcome, and returns the probe's new state if it has changed. An `Errored` outcome is ignored.
     pub fn record(&mut self, outcome: &Outcome) -> Option<Changed> {
         let (result, threshold) = match outcome {
-            Outcome::Success => (Changed::Passing, self.success_threshold),
+            Outcome::Success | Outcome::Warning(_) => (Changed::Passing, self.success_threshold),
             Outcome::Failure(_) => (Changed::Failing, self.failure_threshold),
             Outcome::Errored(_) => return None,
         };

@@ -97,6 +97,8 @@ pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
         },
         "images": spec.images.iter().map(image).collect::<Vec<_>>(),
         "runtimeHandlers": [{"name": "", "features": {"recursiveReadOnlyMounts": false, "userNamespaces": false}}],
+        // From Kubernetes 1.36, the scheduler places a pod that needs such a feature only on a node that declares it.
+        "declaredFeatures": ["RestartAllContainersOnContainerExits"],
         "features": {"supplementalGroupsPolicy": false},
     })
 }

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use embedded_processes::stress::{Stress, StressState};
 use tokio::sync::watch;
 
-use super::config::{ContainerConfig, Exit};
+use super::config::{ContainerConfig, Exit, Limits};
 use super::usage::Usage;
 use super::written::WrittenFile;
 
@@ -74,6 +74,14 @@ pub trait ContainerRuntime: Send + Sync {
 
     /// Resumes a frozen container. A container that is not frozen, or missing, is not an error.
     async fn thaw(&self, id: &str) -> Result<(), RuntimeError>;
+
+    /// Changes the CPU and memory of a running container.
+    async fn resize(&self, _id: &str, _limits: Limits) -> Result<(), RuntimeError> {
+        Ok(())
+    }
+
+    /// Releases what the containers of the pod with this uid have shared.
+    fn release_pod(&self, _pod: &str) {}
 
     /// Cleans up an exited container. Its log is kept.
     async fn remove(&self, id: &str) -> Result<(), RuntimeError>;

@@ -11,6 +11,8 @@ use std::time::SystemTime;
 pub struct ContainerConfig {
     /// Unique within the cluster, and a directory name: `<pod uid>-<container>-<restart count>`.
     pub id: String,
+    /// The uid of the pod. Its containers share an IPC namespace and `/dev/shm`.
+    pub pod: String,
     /// Cgroup below the cluster's own: `<pod uid>/<container>`.
     pub cgroup: String,
     /// Program and arguments; the program is looked up in `PATH` of `env`.

@@ -6,6 +6,7 @@
 //!   server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
 //! - `overlay`: a root file system from an image's layers; `rootfs`: a root file system with the host's programs
+//! - `pod_memory`: the IPC namespace and `/dev/shm` of a pod
 //! - `locked_flags`: the mount flags, such as `nosuid`, that bind mounts must keep
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
@@ -27,6 +28,7 @@ mod image_volumes;
 mod locked_flags;
 mod log;
 mod overlay;
+mod pod_memory;
 mod renames;
 mod rootfs;
 pub mod runc;
@@ -45,7 +47,7 @@ pub use api::{ContainerRuntime, RuntimeError, Started};
 pub use config::{
     Capabilities, ContainerConfig, Exit, Interaction, Limits, Mount, MountKind, Processes, Root, SyncObserver, User,
 };
-pub use overlay::try_layers;
+pub use overlay::{mount_root as mount_layers, try_layers};
 pub use rootfs::is_everywhere;
 pub use runc::Runc;
 pub use usage::Usage;

@@ -4,6 +4,7 @@
 //! process, which is a subreaper. Signalling, waiting and removal do not need the program.
 
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::fs;
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
@@ -26,9 +27,10 @@ use super::api::{ContainerRuntime, RuntimeError, Started};
 use super::attach::Streams;
 use super::cgroup::Cgroups;
 use super::child::{handle_of, reap};
-use super::config::{ContainerConfig, Exit, Interaction, Root, SyncObserver};
+use super::config::{ContainerConfig, Exit, Interaction, Limits, Root, SyncObserver};
 use super::image_volumes;
 use super::log::{self, Logs};
+use super::pod_memory::PodMemory;
 use super::socket::RuntimeSocket;
 use super::stress::Stressors;
 use super::usage::{self, Usage};
@@ -52,6 +54,8 @@ pub struct Runc {
     launcher: Arc<exec::Launcher>,
     logs: Logs,
     containers: Mutex<HashMap<String, Container>>,
+    /// By the uid of the pod.
+    pod_memories: Mutex<HashMap<String, PodMemory>>,
 }
 
 struct Container {
@@ -97,7 +101,7 @@ impl Runc {
         let launcher = Arc::new(launcher);
         let logs = Logs::default();
         let containers = Mutex::default();
-        Ok(Self { program, directory, cgroups, launcher, logs, containers })
+        Ok(Self { program, directory, cgroups, launcher, logs, containers, pod_memories: Mutex::default() })
     }
 
     /// Whether this host lets us limit what containers use.
@@ -147,6 +151,13 @@ impl Runc {
         let config =
             &ContainerConfig { mounts: image_volumes::mounts(config, volumes, &bundle, &root)?, ..config.clone() };
         let mut spec = spec::render(config, &system, cgroup.as_deref());
+        let mut pod_memories = self.pod_memories.lock();
+        let memory = match pod_memories.entry(config.pod.clone()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => entry.insert(PodMemory::new(self.directory.join("shm").join(&config.pod))?),
+        };
+        spec::share_memory(&mut spec, &memory.ipc(), &memory.shm);
+        drop(pod_memories);
         locked_flags::keep(&mut spec);
         fs::write(bundle.join("config.json"), spec.to_string())?;
         if let Some(parent) = config.log_path.parent() {
@@ -443,6 +454,24 @@ impl ContainerRuntime for Runc {
 
     async fn thaw(&self, id: &str) -> Result<(), RuntimeError> {
         self.with_processes(id, "thawing", Cgroups::thaw, standstill::Container::resume).await
+    }
+
+    async fn resize(&self, id: &str, limits: Limits) -> Result<(), RuntimeError> {
+        if self.cgroups.is_none() {
+            return Ok(());
+        }
+        let io = || RuntimeError::io(format!("resizing container {id}"));
+        let file = self.bundle(id).join("resources.json");
+        fs::write(&file, spec::resized(&limits).to_string()).map_err(io())?;
+        let output = self.command().args(["update", "--resources"]).arg(file).arg(id).output().await.map_err(io())?;
+        if output.status.success() {
+            return Ok(());
+        }
+        Err(io()(std::io::Error::other(String::from_utf8_lossy(&output.stderr).trim())))
+    }
+
+    fn release_pod(&self, pod: &str) {
+        self.pod_memories.lock().remove(pod);
     }
 
     async fn remove(&self, id: &str) -> Result<(), RuntimeError> {

@@ -183,6 +183,24 @@ pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<
     })
 }
 
+/// Makes a container use its pod's IPC namespace, and the directory `shm` as `/dev/shm`.
+pub fn share_memory(spec: &mut Value, ipc: &Path, shm: &Path) {
+    let namespaces = spec["linux"]["namespaces"].as_array_mut().into_iter().flatten();
+    namespaces.filter(|namespace| namespace["type"] == "ipc").for_each(|namespace| namespace["path"] = json!(ipc));
+    let mut mounts = spec["mounts"].as_array_mut().into_iter().flatten();
+    if let Some(own) = mounts.find(|mount| mount["destination"] == "/dev/shm") {
+        let options = ["rbind", "rprivate", "nosuid", "noexec", "nodev", "rw"];
+        *own = json!({"destination": "/dev/shm", "type": "bind", "source": shm, "options": options});
+    }
+}
+
+/// The settings for `runc update`. A limit that a container has cannot be removed.
+pub fn resized(limits: &Limits) -> Value {
+    let mut resources = resources(limits, false);
+    resources.as_object_mut().map(|resources| resources.shift_remove("devices"));
+    resources
+}
+
 /// Enables seccomp notifications for the container's syncs through the socket at `listener`. Denied calls stay denied.
 pub fn notify_syncs(spec: &mut Value, listener: &Path) {
     let seccomp = &mut spec["linux"]["seccomp"];
@@ -329,6 +347,7 @@ pub(crate) mod tests {
         ContainerConfig {
             root: Root::Machine { volumes: vec![] },
             id: "c".into(),
+            pod: "pod".into(),
             cgroup: "pod/c".into(),
             args: vec!["sleep".into(), "1".into()],
             env: vec![("PATH".into(), "/usr/bin:/bin".into())],

@@ -57,8 +57,9 @@ fn accept(
     session: impl Future<Output = Result<ExecSession>> + Send + 'static,
 ) -> Result<Response> {
     if websocket::is_wanted(&request) {
-        return websocket::accept(request, 5, async |streams| {
-            run(TYPES.map(str::to_owned).into_iter().zip(streams).collect(), session.await).await;
+        let has_status = websocket::protocol(&request)?.starts_with('v');
+        return websocket::accept(request, 5, async move |streams| {
+            run(TYPES.map(str::to_owned).into_iter().zip(streams).collect(), session.await, has_status).await;
         });
     }
     // Which of `TYPES` the client will open. It always opens the error stream.
@@ -69,17 +70,20 @@ fn accept(
             let Some((mut headers, stream)) = opened.recv().await else { return };
             streams.insert(headers.remove("streamtype").unwrap_or_default(), stream);
         }
-        run(streams, session.await).await;
+        run(streams, session.await, true).await;
     })
 }
 
-async fn run(mut streams: Streams, session: Result<ExecSession>) {
+/// Without `has_status`, the error stream gets only the message of a failure, as in the first version of the protocol.
+async fn run(mut streams: Streams, session: Result<ExecSession>, has_status: bool) {
     let ended = match session {
         Ok(session) => relay_streams(&mut streams, session).await,
         Err(status) => Err(status),
     };
-    if let Some(error) = streams.get("error") {
-        error.output.send(status(ended).to_string()).await;
+    let status = status(ended);
+    let text = if has_status { Some(status.to_string()) } else { status["message"].as_str().map(str::to_owned) };
+    if let Some((error, text)) = streams.get("error").zip(text) {
+        error.output.send(text).await;
     }
     for stream in streams.into_values() {
         stream.output.end().await;

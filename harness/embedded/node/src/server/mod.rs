@@ -20,7 +20,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
 use embedded_apimachinery::Status;
-use hyper_util::rt::TokioIo;
+use hyper::server::conn::{http1, http2};
+use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
@@ -33,6 +34,8 @@ const HANDSHAKE: Duration = Duration::from_secs(10);
 /// The pause after a connection could not be accepted, probably for lack of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(10);
 
+const HTTP2: &[u8] = b"h2";
+
 /// Serves requests, and never returns. `tls` must require the API server's client certificate: pods can reach the port.
 pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::ServerConfig>) {
     let router = Router::new()
@@ -43,6 +46,11 @@ pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::Ser
         .route("/healthz", get(async || "ok"))
         .merge(metrics::routes())
         .with_state(agent);
+    // Logs need HTTP/2, as a kubelet speaks it. Over HTTP/1.1 the API server can read the last bytes together with the
+    // end of the body, and then does not pass them on to a WebSocket.
+    let mut tls = Arc::unwrap_or_clone(tls);
+    tls.alpn_protocols = vec![HTTP2.to_vec(), b"http/1.1".to_vec()];
+    let tls = Arc::new(tls);
     loop {
         match listener.accept().await {
             Ok((stream, _)) => drop(tokio::spawn(handle_connection(stream, tls.clone().into(), router.clone()))),
@@ -58,8 +66,13 @@ pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::Ser
 async fn handle_connection(stream: TcpStream, tls: TlsAcceptor, router: Router) {
     let _ = stream.set_nodelay(true);
     let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE, tls.accept(stream)).await else { return };
-    let http = hyper::server::conn::http1::Builder::new();
-    let _ = http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).with_upgrades().await;
+    let is_http2 = stream.get_ref().1.alpn_protocol() == Some(HTTP2);
+    let (stream, service) = (TokioIo::new(stream), TowerToHyperService::new(router));
+    let _ = if is_http2 {
+        http2::Builder::new(TokioExecutor::new()).serve_connection(stream, service).await
+    } else {
+        http1::Builder::new().serve_connection(stream, service).with_upgrades().await
+    };
 }
 
 /// The query parameters of a request. A list, because a name may occur several times.

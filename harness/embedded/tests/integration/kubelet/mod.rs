@@ -1,5 +1,6 @@
 //! Tests of the kubelet against an in-memory store of API objects, with a fake runtime and network.
 
+mod containers;
 mod fakes;
 mod nodes;
 mod volumes;
@@ -276,5 +277,5 @@ pub fn tests() -> Vec<live_test::Test> {
         images_that_are_not_here_fail_as_pulls_fail,
         a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes,
     ];
-    live_test::concat([own, nodes::tests(), volumes::tests()])
+    live_test::concat([own, containers::tests(), nodes::tests(), volumes::tests()])
 }

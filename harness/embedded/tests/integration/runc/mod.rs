@@ -29,6 +29,7 @@ fn runtime(directory: &Path) -> Runc {
 
 fn container(directory: &Path, id: &str, script: &str) -> ContainerConfig {
     ContainerConfig {
+        pod: id.to_owned(),
         root: embedded_node::runtime::Root::Machine { volumes: vec![] },
         id: id.into(),
         cgroup: format!("pod-{id}/c"),

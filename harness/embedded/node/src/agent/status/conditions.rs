@@ -4,7 +4,10 @@ use embedded_apimachinery::{object, timestamp};
 use serde_json::{Map, Value};
 
 use super::{Phase, PodFacts, was_initialised};
-use crate::agent::slot::{Role, Slot};
+use crate::agent::slot::{self, Role, Slot};
+
+/// The condition that a pod has only while a container still runs with its earlier resources.
+const RESIZING: &str = "PodResizeInProgress";
 
 pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: Phase) -> Value {
     let ended = match phase {
@@ -41,16 +44,28 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
     };
     let gated = gates(pod, ready.clone());
     let sandbox = ConditionState { is_true: facts.sandbox_ready, reason: "", message: String::new() };
-    let owned = [
+    let mut owned = vec![
         ("PodReadyToStartContainers", sandbox),
         ("Initialized", initialized),
         ("Ready", gated),
         ("ContainersReady", ready),
     ];
+    if slots.iter().any(|slot| slot.rules.may_restart_all()) {
+        let reason = if facts.is_restarting_all { "RestartAllContainersStarted" } else { ended.unwrap_or_default() };
+        let restarting = ConditionState { is_true: facts.is_restarting_all, reason, message: String::new() };
+        owned.push(("AllContainersRestarting", restarting));
+    }
+    let is_resizing = |slot: &Slot| {
+        let wanted = slot::container(pod, &slot.name);
+        slot.running().is_some() && wanted.is_some_and(|wanted| wanted["resources"] != slot.applied["resources"])
+    };
+    if slots.iter().any(is_resizing) {
+        owned.push((RESIZING, ConditionState::yes()));
+    }
     // Use a kubelet's order: the conditions of other components, then the kubelet's own, then `PodScheduled`.
     let (mut scheduled, mut conditions): (Vec<Value>, Vec<Value>) = object::list_at(pod, "/status/conditions")
         .iter()
-        .filter(|c| owned.iter().all(|(kind, _)| c["type"] != *kind))
+        .filter(|c| c["type"] != RESIZING && owned.iter().all(|(kind, _)| c["type"] != *kind))
         .cloned()
         .partition(|c| c["type"] == "PodScheduled");
     for condition in &mut scheduled {

@@ -8,7 +8,8 @@ use crate::image;
 
 pub(super) fn status(pod: &Value, slot: &Slot) -> Value {
     let spec = slot::container(pod, &slot.name).unwrap_or(&Value::Null);
-    let image = object::str_at(spec, "/image");
+    let applied = if slot.applied.is_null() { spec } else { &slot.applied };
+    let image = object::str_at(applied, "/image");
     let ran = !slot.container_id.is_empty();
     let mut status = json!({
         "name": slot.name,
@@ -27,7 +28,7 @@ pub(super) fn status(pod: &Value, slot: &Slot) -> Value {
     }
     status["started"] = slot.started.into();
     if ran {
-        let resources = spec.get("resources").cloned().unwrap_or_else(|| json!({}));
+        let resources = applied.get("resources").cloned().unwrap_or_else(|| json!({}));
         if let Some(requests) = resources.get("requests") {
             status["allocatedResources"] = requests.clone();
         }

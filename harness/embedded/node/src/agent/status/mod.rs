@@ -28,7 +28,9 @@ pub struct PodFacts {
     pub stopped_for_good: bool,
     /// Whether network and volumes were torn down after termination.
     pub settled: bool,
-    /// `status.reason` and `status.message` of a pod that the kubelet has failed: `DeadlineExceeded` or `Evicted`.
+    /// Whether a restart rule is killing all containers.
+    pub is_restarting_all: bool,
+    /// `status.reason` and `status.message` of a pod that the kubelet has failed or rejected, such as `Evicted`.
     pub failure_reason: Option<(String, String)>,
 }
 
@@ -53,9 +55,8 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     if facts.failure_reason.is_some() && facts.stopped_for_good {
         return Phase::Failed;
     }
-    let init_failed =
-        of_role(Role::Init).any(|slot| slot.ended().is_some_and(|e| e.exit_code != 0) && policy == "Never");
-    if init_failed {
+    let stays_down = |slot: &Slot| slot.ended().is_some_and(|ended| !slot.restarts_after(ended, policy));
+    if of_role(Role::Init).any(|slot| stays_down(slot) && !slot.succeeded()) {
         return Phase::Failed;
     }
     let never_ran = |slot: &Slot| slot.running().is_none() && slot.ended().is_none();
@@ -70,14 +71,10 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     if of_role(Role::Main).any(|slot| slot.running().is_some()) {
         return Phase::Running;
     }
-    let all_succeeded = of_role(Role::Main).all(Slot::succeeded);
-    match policy {
-        "Never" | "OnFailure" if all_succeeded => Phase::Succeeded,
-        "Never" => Phase::Failed,
-        _ if facts.stopped_for_good && all_succeeded => Phase::Succeeded,
-        _ if facts.stopped_for_good => Phase::Failed,
-        _ => Phase::Running,
+    if !facts.stopped_for_good && !of_role(Role::Main).all(stays_down) {
+        return Phase::Running;
     }
+    if of_role(Role::Main).all(Slot::succeeded) { Phase::Succeeded } else { Phase::Failed }
 }
 
 /// Whether a main container has run. The pod then stays initialised, even if its init containers run again

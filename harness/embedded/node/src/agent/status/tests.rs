@@ -6,6 +6,7 @@ use std::time::Instant;
 
 fn facts() -> PodFacts {
     PodFacts {
+        is_restarting_all: false,
         host_ip: IpAddr::from([10, 200, 0, 1]),
         pod_ip: Some(IpAddr::from([10, 244, 1, 2])),
         start_time: Utc::now(),

@@ -41,8 +41,12 @@ const DIRECTORIES: [&str; 20] = [
 ];
 
 /// Files that every node has and that pods often mount. An empty `localtime` means UTC.
-const FILES: [(&str, &str); 3] =
-    [("etc/localtime", ""), ("etc/timezone", "Etc/UTC\n"), ("etc/machine-id", "00000000000000000000000000000001\n")];
+const FILES: [(&str, &str); 4] = [
+    ("etc/hosts", "127.0.0.1\tlocalhost\n"),
+    ("etc/localtime", ""),
+    ("etc/timezone", "Etc/UTC\n"),
+    ("etc/machine-id", "00000000000000000000000000000001\n"),
+];
 
 /// The devices of a node: those that every container has (OCI runtime specification, "Default Devices").
 const DEVICES: [&str; 6] = ["null", "zero", "full", "random", "urandom", "tty"];

@@ -1,6 +1,6 @@
 //! The volumes of a pod, from their specification to what containers mount.
 //!
-//! - [`payload`], `write`: files of ConfigMap, Secret, downward API and projected volumes
+//! - [`payload`], `trust_bundles`, `write`: files of ConfigMap, Secret, downward API and projected volumes
 //! - `pvc`, [`host_path`]: persistent volumes and files of the node
 //! - [`attached`]: which pods use the volumes that attach to one node at a time
 //! - `safe_paths`, [`binds`]: safe resolution of paths that pods can change
@@ -19,6 +19,7 @@ mod processes;
 mod pvc;
 mod safe_paths;
 pub mod synced;
+mod trust_bundles;
 mod write;
 
 use std::collections::HashMap;
@@ -35,6 +36,7 @@ use embedded_apimachinery::{Object, Store};
 use nix::errno::Errno;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
+use rustix::fs::{OFlags, ResolveFlags, openat2};
 use serde_json::{Value, json};
 
 use binds::Binds;
@@ -58,8 +60,8 @@ pub struct Volumes {
     /// The files that were last written to each volume, and their generation, by volume name. A volume whose files have
     /// not changed is not rewritten.
     written: HashMap<String, (Payload, u64)>,
-    /// The tmpfs mounts of `emptyDir` volumes with `medium: Memory`.
-    memory: Vec<PathBuf>,
+    /// The file systems that are mounted for this pod: images, and `emptyDir` volumes with `medium: Memory`.
+    file_systems: Vec<PathBuf>,
 }
 
 /// A volume that containers can mount.
@@ -104,7 +106,7 @@ impl Volumes {
             fs_group: object::int_at(pod, "/spec/securityContext/fsGroup").and_then(|gid| u32::try_from(gid).ok()),
             mounted: HashMap::new(),
             written: HashMap::new(),
-            memory: Vec::new(),
+            file_systems: Vec::new(),
         }
     }
 
@@ -137,6 +139,18 @@ impl Volumes {
 
     pub fn get(&self, name: &str) -> Option<&Volume> {
         self.mounted.get(name)
+    }
+
+    /// The beginning of a regular file in a volume. No link that a container has made leads out of the volume.
+    pub fn read(&self, volume: &str, path: &str) -> io::Result<String> {
+        const LIMIT: u64 = 1 << 20;
+        let root = safe_paths::directory(&self.get(volume).ok_or(ErrorKind::NotFound)?.path)?;
+        let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let file = fs::File::from(openat2(root, path, flags, rustix::fs::Mode::empty(), ResolveFlags::BENEATH)?);
+        if !file.metadata()?.is_file() {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        io::read_to_string(io::Read::take(file, LIMIT))
     }
 
     /// Bind-mounts a `subPath` of a volume at a path that no pod can change, and returns that path. Missing directories
@@ -180,7 +194,7 @@ impl Volumes {
 
     fn release_mounts(&mut self) -> Vec<io::Error> {
         let mut errors = self.binds.release_all();
-        for path in self.memory.drain(..) {
+        for path in self.file_systems.drain(..) {
             errors.extend(umount2(&path, MntFlags::MNT_DETACH).err().map(io::Error::from));
         }
         errors
@@ -201,6 +215,10 @@ impl Volumes {
             }
             return Ok(Volume { path, read_only: true, needs_syncs: false });
         }
+        if let Some(image) = volume["image"]["reference"].as_str() {
+            let path = self.image(name, &(sources.layers)(image)?).map_err(|error| error.to_string())?;
+            return Ok(Volume { path, read_only: true, needs_syncs: false });
+        }
         let path = if let Some(spec) = volume.get("emptyDir") {
             self.empty_dir(name, spec).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
@@ -214,7 +232,8 @@ impl Volumes {
         } else if let Some(spec) = volume.get("csi") {
             return Err(not_registered(object::str_at(spec, "/driver")));
         } else {
-            return Err("embedded clusters do not support this kind of volume".into());
+            let kind = volume.as_object().into_iter().flat_map(|volume| volume.keys()).find(|key| *key != "name");
+            return Err(unsupported(&format!("volumes of the type {}", kind.map_or("", String::as_str))));
         };
         Ok(Volume { path, read_only: false, needs_syncs: false })
     }
@@ -239,10 +258,10 @@ impl Volumes {
             self.apply_fs_group(&path).map_err(|error| error.to_string())?;
             return Ok(path);
         }
-        Err(format!(
-            "persistentvolume \"{}\" is neither hostPath nor local, and embedded clusters mount no others",
+        Err(unsupported(&format!(
+            "the PersistentVolume {}, which is neither a directory of a node nor local",
             object::name(volume)
-        ))
+        )))
     }
 
     /// Starts to track the volume's synced data, and returns whether the volume now loses unsynced data on power loss.
@@ -272,6 +291,16 @@ impl Volumes {
         Ok(root)
     }
 
+    /// Mounts the files of an image.
+    fn image(&mut self, name: &str, layers: &[PathBuf]) -> io::Result<PathBuf> {
+        let bundle = self.directory.join(name);
+        let root = bundle.join("rootfs");
+        fs::create_dir_all(&root)?;
+        crate::runtime::mount_layers(&bundle, &root, layers)?;
+        self.file_systems.push(root.clone());
+        Ok(root)
+    }
+
     /// Creates an `emptyDir`. One that survived a power loss is left unchanged.
     fn empty_dir(&mut self, name: &str, spec: &Value) -> io::Result<PathBuf> {
         let path = self.directory.join(name);
@@ -284,7 +313,7 @@ impl Volumes {
             let options = limit.map_or("mode=777".to_owned(), |bytes| format!("mode=777,size={bytes}"));
             let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV;
             mount(Some("tmpfs"), &path, Some("tmpfs"), flags, Some(options.as_str()))?;
-            self.memory.push(path.clone());
+            self.file_systems.push(path.clone());
         }
         fs::set_permissions(&path, fs::Permissions::from_mode(0o777))?;
         self.apply_fs_group(&path)?;
@@ -294,6 +323,12 @@ impl Volumes {
     fn apply_fs_group(&self, path: &Path) -> io::Result<()> {
         self.fs_group.map_or(Ok(()), |group| ownership::set_group(path, group, false))
     }
+}
+
+/// The error for a volume that a real node may well mount. The harness knows it by its first words, and does not blame
+/// the deployment.
+pub(super) fn unsupported(what: &str) -> String {
+    format!("this cluster does not support {what}")
 }
 
 /// The kubelet's error for a CSI driver that is not registered. No driver registers with the nodes here.

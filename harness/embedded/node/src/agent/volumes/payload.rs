@@ -1,10 +1,13 @@
 //! The files of configMap, secret, downwardAPI and projected volumes.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
-use embedded_apimachinery::object;
+use embedded_apimachinery::{Object, object};
 use serde_json::Value;
 
+use super::{trust_bundles, unsupported};
+use crate::agent::certificates::Credentials;
 use crate::agent::env::{Kind, Lookup};
 use crate::agent::fields::{self, NodeFacts};
 
@@ -26,6 +29,11 @@ pub struct Sources<'a> {
     /// Issues a token for the pod's service account, given the audience (empty for the API server) and lifetime in
     /// seconds.
     pub token: &'a dyn Fn(&str, i64) -> Result<String, String>,
+    /// The credentials for a `podCertificate` source.
+    pub certificate: &'a dyn Fn(&Value) -> Result<Credentials, String>,
+    /// The layers of an image, the lowest first.
+    pub layers: &'a dyn Fn(&str) -> Result<Vec<PathBuf>, String>,
+    pub trust_bundles: &'a [Object],
 }
 
 /// The files of a volume of one of these kinds; `None` for other kinds.
@@ -62,7 +70,20 @@ fn for_source(kind: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Res
             let contents = (sources.token)(object::str_at(spec, "/audience"), seconds)?.into_bytes();
             Ok(Payload::from([(object::str_at(spec, "/path").to_owned(), File { contents, mode })]))
         }
-        other => Err(format!("volume source {other} is not supported")),
+        "clusterTrustBundle" => {
+            let contents = trust_bundles::anchors(spec, sources.trust_bundles)?.into_bytes();
+            Ok(Payload::from([(object::str_at(spec, "/path").to_owned(), File { contents, mode })]))
+        }
+        "podCertificate" => {
+            let Credentials { key, chain } = (sources.certificate)(spec)?;
+            let files =
+                [("credentialBundlePath", format!("{key}{chain}")), ("keyPath", key), ("certificateChainPath", chain)];
+            let file = |(field, text): (&str, String)| {
+                Some((spec[field].as_str()?.to_owned(), File { contents: text.into_bytes(), mode }))
+            };
+            Ok(files.into_iter().filter_map(file).collect())
+        }
+        other => Err(unsupported(&format!("the projection {other}"))),
     }
 }
 
@@ -123,7 +144,6 @@ fn mode_of(spec: &Value, pointer: &str, default: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use embedded_apimachinery::Object;
     use serde_json::json;
     use std::net::IpAddr;
 
@@ -145,7 +165,19 @@ mod tests {
         let pod = json!({"metadata": {"namespace": "ns", "labels": {"app": "p"}}});
         let facts = NodeFacts { host_ip: IpAddr::from([1, 1, 1, 1]), pod_ip: None, allocatable: json!({}) };
         let token = |audience: &str, _: i64| Ok(format!("token for {audience}"));
-        for_volume(&volume, &Sources { pod: &pod, facts: &facts, lookup: &Objects, token: &token }).unwrap()
+        for_volume(
+            &volume,
+            &Sources {
+                pod: &pod,
+                facts: &facts,
+                lookup: &Objects,
+                token: &token,
+                certificate: &|_| Err(String::new()),
+                layers: &|_| Err(String::new()),
+                trust_bundles: &[],
+            },
+        )
+        .unwrap()
     }
 
     #[test]

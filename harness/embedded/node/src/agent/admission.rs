@@ -1,0 +1,104 @@
+//! Decides whether the node runs a pod that was bound to it, as a kubelet with default settings does.
+
+use embedded_apimachinery::{Object, object};
+use serde_json::Value;
+
+/// The sysctls that a kubelet allows without `--allowed-unsafe-sysctls` (pkg/kubelet/sysctl).
+const SAFE_SYSCTLS: [&str; 14] = [
+    "kernel.shm_rmid_forced",
+    "net.ipv4.ip_local_port_range",
+    "net.ipv4.ip_local_reserved_ports",
+    "net.ipv4.ip_unprivileged_port_start",
+    "net.ipv4.ping_group_range",
+    "net.ipv4.tcp_fin_timeout",
+    "net.ipv4.tcp_keepalive_intvl",
+    "net.ipv4.tcp_keepalive_probes",
+    "net.ipv4.tcp_keepalive_time",
+    "net.ipv4.tcp_notsent_lowat",
+    "net.ipv4.tcp_rmem",
+    "net.ipv4.tcp_slow_start_after_idle",
+    "net.ipv4.tcp_syncookies",
+    "net.ipv4.tcp_wmem",
+];
+
+/// The reason and the message with which the node rejects a pod; `None` if it admits the pod. `others` gives the
+/// pods of the cluster.
+pub fn rejection(pod: &Value, others: impl FnOnce() -> Vec<Object>) -> Option<(&'static str, String)> {
+    if !["", "linux"].contains(&object::str_at(pod, "/spec/os/name")) {
+        return Some(("PodOSNotSupported", "Failed to admit pod as the OS field doesn't match node OS".to_owned()));
+    }
+    for sysctl in object::list_at(pod, "/spec/securityContext/sysctls") {
+        let name = object::str_at(sysctl, "/name").replace('/', ".");
+        if !SAFE_SYSCTLS.contains(&name.as_str()) {
+            return Some(("SysctlForbidden", format!("forbidden sysctl: \"{name}\" not allowlisted")));
+        }
+    }
+    // The scheduler avoids this, but not every pod passes the scheduler.
+    if !is_admitted(pod) && host_ports(pod).next().is_some() && others().iter().any(|other| holds_port_of(other, pod)) {
+        let why = "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports";
+        return Some(("NodePorts", why.to_owned()));
+    }
+    None
+}
+
+fn is_admitted(pod: &Value) -> bool {
+    pod["status"]["startTime"].is_string()
+}
+
+fn host_ports(pod: &Value) -> impl Iterator<Item = &Value> {
+    let ports =
+        object::list_at(pod, "/spec/containers").iter().flat_map(|container| object::list_at(container, "/ports"));
+    ports.filter(|port| port["hostPort"].as_u64() > Some(0))
+}
+
+/// Whether `holder` runs on the node of `pod`, with a host port that `pod` asks for.
+fn holds_port_of(holder: &Value, pod: &Value) -> bool {
+    let is_everywhere = |port: &Value| ["", "0.0.0.0"].contains(&object::str_at(port, "/hostIP"));
+    let collide = |held: &Value, wanted: &Value| {
+        (&held["hostPort"], &held["protocol"]) == (&wanted["hostPort"], &wanted["protocol"])
+            && (is_everywhere(held) || is_everywhere(wanted) || held["hostIP"] == wanted["hostIP"])
+    };
+    holder["spec"]["nodeName"] == pod["spec"]["nodeName"]
+        && object::uid(holder) != object::uid(pod)
+        && is_admitted(holder)
+        && !object::pod_is_terminal(holder)
+        && host_ports(holder).any(|held| host_ports(pod).any(|wanted| collide(held, wanted)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn another_os_and_an_unsafe_sysctl_are_rejected() {
+        let with_sysctl = |name: &str| json!({"securityContext": {"sysctls": [{"name": name, "value": "1"}]}});
+        for (spec, expected) in [
+            (json!({"os": {"name": "linux"}}), None),
+            (json!({"os": {"name": "windows"}}), Some("PodOSNotSupported")),
+            (with_sysctl("net/ipv4/tcp_syncookies"), None),
+            (with_sysctl("net.core.somaxconn"), Some("SysctlForbidden")),
+        ] {
+            assert_eq!(rejection(&json!({"spec": spec}), Vec::new).map(|(reason, _)| reason), expected, "{spec}");
+        }
+    }
+
+    #[test]
+    fn a_host_port_that_a_running_pod_of_the_node_holds_is_rejected() {
+        let pod = |uid: &str, node: &str, protocol: &str| {
+            let containers = json!([{"ports": [{"hostPort": 80, "protocol": protocol}]}]);
+            json!({"metadata": {"uid": uid}, "spec": {"nodeName": node, "containers": containers}})
+        };
+        for (node, protocol, phase, expected) in [
+            ("a", "TCP", "Running", true),
+            ("b", "TCP", "Running", false),
+            ("a", "UDP", "Running", false),
+            ("a", "TCP", "Failed", false),
+        ] {
+            let mut holder = pod("1", node, protocol);
+            holder["status"] = json!({"phase": phase, "startTime": "2026-01-01T00:00:00Z"});
+            let rejected = rejection(&pod("2", "a", "TCP"), || vec![Object::new(holder)]);
+            assert_eq!(rejected.is_some(), expected, "{node} {protocol} {phase}");
+        }
+    }
+}
