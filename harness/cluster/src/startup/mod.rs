@@ -39,7 +39,7 @@ pub use crashes::retried_jobs;
 pub use created::Search;
 pub use delays::met_delays;
 pub use jobs::AwaitedJobs;
-pub use problems::{Problem, WorkloadRef, awaited_driver, problems, unready, workloads};
+pub use problems::{Problem, WorkloadRef, awaited_driver, problems, unready, unsupported_volume, workloads};
 pub use references::Existing;
 pub use steady::unmet_conditions;
 

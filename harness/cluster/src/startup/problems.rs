@@ -86,6 +86,19 @@ pub fn awaited_driver<'a>(
     })
 }
 
+/// Finds the first workload whose pod has a volume that this cluster cannot mount. Returns the workload and the reason.
+pub fn unsupported_volume<'a>(
+    workloads: &'a [WorkloadRef],
+    snapshot: &Snapshot,
+    existing: &'a Existing,
+) -> Option<(&'a WorkloadRef, &'a str)> {
+    workloads.iter().filter(|workload| workload.is_unready(snapshot)).find_map(|workload| {
+        let message = |pod: &Pod| existing.event_message("Pod", &workload.namespace, &pod.name_any());
+        let mut messages = workload.pods(snapshot).filter_map(|pod| message(pod));
+        Some((workload, messages.find_map(|message| Some(&message[message.find(super::references::UNSUPPORTED)?..]))?))
+    })
+}
+
 /// Creates a problem for each workload that is not up yet, unless `problems` already has one for that workload.
 pub fn unready(
     workloads: &[WorkloadRef],

@@ -72,7 +72,10 @@ impl Existing {
         };
         self.multi_attach_pods.extend(events.iter().filter(is_multi_attach_error).map(place));
         let is_relevant = |event: &Event| match event.reason.as_deref() {
-            Some("FailedMount") => event.message.as_deref().is_some_and(|message| message.contains("hostPath")),
+            Some("FailedMount") => event
+                .message
+                .as_deref()
+                .is_some_and(|message| message.contains("hostPath") || message.contains(UNSUPPORTED)),
             reason => matches!(reason, Some("FailedCreate" | "FailedCreatePodSandBox" | "Unhealthy")),
         };
         for event in events.into_iter().filter(is_relevant) {
@@ -172,6 +175,9 @@ impl Existing {
         drivers.find(|driver| self.has(DRIVER, "", driver))
     }
 }
+
+/// The words with which a simulated node says that it cannot mount a volume that a real one might.
+pub(super) const UNSUPPORTED: &str = "this cluster does not support";
 
 const CONFIG_MAP: &str = "ConfigMap";
 const SECRET: &str = "Secret";

@@ -21,7 +21,7 @@ use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
-    may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready,
+    may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready, unsupported_volume,
 };
 use gauntlet_cluster::view::{Snapshot, View};
 use gauntlet_cluster::{Access, Cluster, Progress};
@@ -227,6 +227,9 @@ impl Start<'_> {
                     && let Some((workload, driver)) = awaited_driver(self.workloads, &snapshot, &existing)
                 {
                     return Err(without_driver(workload, &driver));
+                }
+                if let Some((workload, why)) = unsupported_volume(self.workloads, &snapshot, &existing) {
+                    return Err(limit(workload, why.to_owned(), USE_REAL_CLUSTER));
                 }
                 certain = startup.stalled_problems(Instant::now(), &awaited, &snapshot, &existing);
                 certain
@@ -526,14 +529,13 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
     Some(limit(&problem.workload, message, hint))
 }
 
+const USE_REAL_CLUSTER: &str =
+    "use a cluster that can run it: --cluster kind, or an existing one with --cluster kubeconfig";
+
 /// The error for volumes of a CSI driver in the manifests, which cannot run on a simulated cluster's nodes.
 fn without_driver(workload: &WorkloadRef, driver: &str) -> Error {
     let message = format!("this cluster lacks the CSI driver {driver}, which must provision a volume for its pods");
-    limit(
-        workload,
-        message,
-        "use a cluster that can run it: --cluster kind, or an existing one with --cluster kubeconfig",
-    )
+    limit(workload, message, USE_REAL_CLUSTER)
 }
 
 fn limit(workload: &WorkloadRef, message: String, hint: &str) -> Error {
