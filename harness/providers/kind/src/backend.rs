@@ -22,7 +22,7 @@ pub(crate) struct KindBackend {
 #[async_trait]
 impl ClusterBackend for KindBackend {
     fn denies(&self, capability: Capability) -> Option<String> {
-        let why = "that takes a node image with a program for it, such as kube-router";
+        let why = "that takes a node image with a program for it, such as kind's own";
         (capability == Capability::EnforcePolicies).then(|| why.to_owned())
     }
 

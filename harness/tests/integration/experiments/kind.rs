@@ -28,11 +28,6 @@ pub fn images() -> Option<PathBuf> {
     std::env::var_os("GAUNTLET_TEST_KIND_IMAGES").map(PathBuf::from)
 }
 
-/// Whether the node image includes kube-router, which enforces NetworkPolicies.
-pub fn enforces_policies() -> bool {
-    images().is_some_and(|directory| directory.join("added/kube-router").exists())
-}
-
 pub struct SharedKind(Kind);
 
 impl SharedKind {

@@ -6,7 +6,7 @@ use super::case::Case;
 use super::judged::Judged;
 use super::kind::{self, SharedKind};
 use super::run::run;
-use gauntlet_core::{Outcome, Verdict};
+use gauntlet_core::Outcome;
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_systems::Mutant;
 use live_test::{Failed, Test};
@@ -66,11 +66,7 @@ const EXPERIMENTS: &[Experiment] = &[
 pub fn tests() -> Vec<Test> {
     let tests = EXPERIMENTS.iter().flat_map(|experiment| {
         let Experiment { scenario, mutant, .. } = experiment;
-        if *scenario == "network.matrix" && kind::images().is_some() && !kind::enforces_policies() {
-            let name = format!("{scenario}::is_inconclusive_without_enforcement");
-            return vec![Test::new(module_path!(), &name, || experiment.is_inconclusive_without_enforcement())];
-        }
-        vec![
+        [
             Test::new(module_path!(), &format!("{scenario}::passes"), || experiment.passes()),
             Test::new(module_path!(), &format!("{scenario}::fails_on::{mutant}"), || experiment.fails_on_mutant()),
         ]
@@ -96,15 +92,6 @@ impl Experiment {
         judged.expect_detection(&mutant)?;
         let has_fault = judged.observations.faults.iter().any(|fault| fault.effect.is_shown());
         judged.expect(has_fault, "a fault with a proven effect")
-    }
-
-    fn is_inconclusive_without_enforcement(&self) -> Result<(), Failed> {
-        for case in [self.healthy()?, self.healthy()?.with_mutant(&self.load_mutant()?)] {
-            let judged = self.run(&case)?;
-            judged.expect(matches!(judged.verdict, Verdict::Inconclusive { .. }), "an inconclusive result")?;
-            judged.expect(judged.to_string().contains("does not enforce NetworkPolicies"), "its reason")?;
-        }
-        Ok(())
     }
 
     fn load_mutant(&self) -> Result<Mutant, Failed> {
