@@ -2,6 +2,7 @@
 
 use crate::access::{Access, MANAGER, RUN_LABEL, error_message, unless_missing};
 use crate::apply_order;
+use crate::newer_kind::NewerKind;
 use crate::ownership;
 use crate::warnings::Warnings;
 use gauntlet_core::Error;
@@ -418,6 +419,9 @@ pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource,
         let message = format!("the cluster has no kind {} in {}", types.kind, types.api_version);
         if let Some(advice) = misspelt::advice(object) {
             return Refused::invalid(format!("{message}: {advice}"));
+        }
+        if let Some(newer) = NewerKind::of(object) {
+            return Refused { message: format!("{message}: {newer}"), is_invalid: !newer.is_lost_by_fallback() };
         }
         // A missing kind makes the object invalid only if its group is built into Kubernetes. Other kinds come from an
         // operator, which a cluster may lack.

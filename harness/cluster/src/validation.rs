@@ -3,7 +3,9 @@
 
 use crate::Kubernetes;
 use crate::access::{Access, error_message};
-use crate::apply::{api_for, await_served, resolve};
+use crate::apply::{api_for, await_served, name_of, resolve};
+use crate::newer_kind::NewerKind;
+use crate::notice::notice;
 use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt};
 use gauntlet_core::Error;
@@ -170,10 +172,15 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
     let Ok((resource, capabilities)) = resolve(kinds, object) else {
         let group = version.split_once('/').map_or("", |(group, _)| group);
         let is_known = is_of_kubernetes(group) || kinds.has_group(group);
-        return Ok(if is_known {
-            Err(format!("no matches for kind \"{kind}\" in version \"{version}\""))
-        } else {
-            Ok(Value::Null)
+        let refusal = format!("no matches for kind \"{kind}\" in version \"{version}\"");
+        return Ok(match NewerKind::of(object) {
+            Some(newer) if newer.is_lost_by_fallback() => {
+                notice(format!("{} is not checked by an API server: {newer}", name_of(object)));
+                Ok(Value::Null)
+            }
+            Some(newer) => Err(format!("{refusal}: {newer}")),
+            None if is_known => Err(refusal),
+            None => Ok(Value::Null),
         });
     };
     let is_namespaced = capabilities.scope == Scope::Namespaced;

@@ -24,6 +24,8 @@ const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
 /// Root's cache, which all users read.
 const SYSTEM_CACHE: &str = "/var/cache/gauntlet";
 
+const NO_INSTALL: &str = "--no-install forbids to fetch it";
+
 /// The interval between progress messages during a download.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -78,7 +80,7 @@ impl Finder {
             return Ok(found);
         }
         if no_install {
-            return Err(self.missing_error(release, &["--no-install forbids to fetch it".to_owned()]));
+            return Err(self.missing_error(release, &[NO_INSTALL.to_owned()]));
         }
         let _lock = self.lock(release).await.map_err(|error| {
             self.missing_error(release, &[error.message])
@@ -107,6 +109,21 @@ impl Finder {
             }
             error => error,
         })
+    }
+
+    /// Why the release is neither on this machine nor likely to be fetched; `None` if it can be had.
+    pub(crate) async fn obstacle(&self, release: &Release, no_install: bool) -> Option<String> {
+        if self.locate(release).await.is_some() {
+            return None;
+        }
+        if no_install {
+            return Some(NO_INSTALL.to_owned());
+        }
+        let mut obstacles = Vec::new();
+        for source in &release.sources {
+            obstacles.push(source.obstacle().await?);
+        }
+        Some(obstacles.join("; "))
     }
 
     /// Returns the paths of the release's programs if this machine already has them. Fetches nothing.
@@ -255,6 +272,16 @@ mod tests {
         a_wrong_checksum_leaves_nothing_and_says_what_to_download().await;
         the_named_directory_comes_first_if_it_has_the_version().await;
         a_busy_site_is_asked_again_and_is_never_invalid_input().await;
+        whether_a_release_can_be_had_is_known_without_a_download().await;
+    }
+
+    async fn whether_a_release_can_be_had_is_known_without_a_download() {
+        for (pause, no_install, can_be_had) in [(None, false, true), (None, true, false), (Some(3600), false, false)] {
+            let root = tempfile::tempdir().unwrap();
+            let (upstream, downloads) = serving_after(pause, "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
+            let obstacle = finder(root.path()).obstacle(&release(vec![upstream]), no_install).await;
+            assert_eq!((obstacle.is_none(), downloads.load(Ordering::Relaxed)), (can_be_had, 0), "{obstacle:?}");
+        }
     }
 
     async fn a_busy_site_is_asked_again_and_is_never_invalid_input() {

@@ -7,6 +7,7 @@
 //! - `release`: a [`Release`], and the trait of its sources
 //! - `machine`: the programs that are installed; [`packages`]: the command that installs more
 
+mod default_version;
 mod finder;
 mod kubernetes;
 mod lock;

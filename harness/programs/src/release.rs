@@ -54,6 +54,11 @@ pub trait Source: Send + Sync {
     /// Why the source cannot be used on this machine; `None` if it can.
     fn unavailable(&self) -> Option<String>;
 
+    /// As [`Self::unavailable`], but may also ask the source, briefly.
+    async fn obstacle(&self) -> Option<String> {
+        self.unavailable()
+    }
+
     /// Puts the release's programs into an empty `directory`, or installs them on the machine.
     async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched>;
 

@@ -28,22 +28,24 @@ fn on_github(repository: &str, version: &str, file: &str, checksums: &str) -> Bo
 /// The control plane without etcd.
 pub fn kubernetes(version: Kubernetes) -> Release {
     let programs = &["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-    let sources: Vec<Box<dyn Source>> =
-        vec![Conda::new("kubernetes-server", version), kubernetes_upstream(version, programs)];
+    let mut sources: Vec<Box<dyn Source>> = vec![kubernetes_upstream(version, programs)];
+    if version <= Kubernetes::PACKAGED {
+        sources.insert(0, Conda::new("kubernetes-server", version));
+    }
     Release { name: "kubernetes", version: version.to_string(), programs, oldest: None, sources }
 }
 
-/// The control plane's etcd. Each source provides a different version, and Kubernetes works with all of them.
+/// The control plane's etcd. Kubernetes works with the version of each source, but only the first is current.
 pub fn etcd() -> Release {
-    let upstream = on_github("etcd-io/etcd", "3.5.21", &format!("etcd-v3.5.21-linux-{ARCH}.tar.gz"), "SHA256SUMS");
-    let sources: Vec<Box<dyn Source>> = vec![Conda::new("etcd", "3.4.16"), Box::new(Debian("etcd-server")), upstream];
+    let upstream = on_github("etcd-io/etcd", "3.7.0", &format!("etcd-v3.7.0-linux-{ARCH}.tar.gz"), "SHA256SUMS");
+    let sources: Vec<Box<dyn Source>> = vec![upstream, Conda::new("etcd", "3.4.16"), Box::new(Debian("etcd-server"))];
     Release { name: "etcd", version: "3".to_owned(), programs: &["etcd"], oldest: Some((3, 4)), sources }
 }
 
 /// Gauntlet uses kubectl to render kustomizations and to run commands from the user's documentation. The kubectl of
 /// Debian 12 is not accepted, because its built-in kustomize is too old.
 pub fn kubectl() -> Release {
-    let version = Kubernetes::default();
+    let version = Kubernetes::PACKAGED;
     let programs = &["kubectl"];
     let sources: Vec<Box<dyn Source>> =
         vec![Conda::new("kubernetes-client", version), kubernetes_upstream(version, programs)];

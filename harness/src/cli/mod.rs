@@ -313,9 +313,9 @@ pub struct LintArgs {
     #[arg(long, value_name = "ID=REASON")]
     pub expect_failure: Vec<String>,
 
-    /// Kubernetes version of the local API server that validates the objects, such as 1.32
-    #[arg(long, default_value_t, value_name = "VERSION")]
-    pub kubernetes: gauntlet_cluster::Kubernetes,
+    /// Kubernetes version of the local API server that validates the objects, such as 1.32 (default: that of a run)
+    #[arg(long, value_name = "VERSION")]
+    pub kubernetes: Option<gauntlet_cluster::Kubernetes>,
 
     /// Apply only Gauntlet's own rules, and do not start an API server
     #[arg(long, conflicts_with = "kubernetes")]

@@ -24,6 +24,7 @@ use crate::cli::LintArgs;
 use crate::console::{print_json, print_line};
 use crate::deployment::namespace;
 use crate::deployment::repository::NotRead;
+use gauntlet_cluster::Kubernetes;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_lint::expected_finding::ExpectedFinding;
@@ -36,7 +37,10 @@ use std::collections::BTreeMap;
 /// # Errors
 /// An option is invalid, the only input cannot be read, or a file cannot be written.
 pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
-    arguments.chart.kube_version = Some(arguments.kubernetes.to_string());
+    if arguments.kubernetes.is_none() && !arguments.rules_only {
+        Kubernetes::settle_default(arguments.no_install).await;
+    }
+    arguments.chart.kube_version = Some(arguments.kubernetes.unwrap_or_default().to_string());
     let expected_findings =
         arguments.expect_failure.iter().map(|text| ExpectedFinding::parse(text)).collect::<Result<Vec<_>, Error>>()?;
     let mut lines = Lines::new(std::env::current_dir().with_context(|| "cannot find the current directory")?);

@@ -66,6 +66,8 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let running_version = provider.running_version().await;
     if let Ok(Some(version)) = &running_version {
         arguments.chart.kube_version = Some(version.clone());
+    } else if wanted_versions.is_empty() {
+        Kubernetes::settle_default(arguments.no_install).await;
     }
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
     let plan = timeout.limit(Box::pin(RunPlan::new(&arguments, search, provider.pulls_images()))).await?;
@@ -119,7 +121,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     console::redact_with(redactor.clone());
     // An existing cluster reports its version with a vendor suffix, such as `v1.32.7-eks-4f2`.
     let cluster_version = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
-    let version = wanted_versions.first().copied().or(cluster_version).unwrap_or_default();
+    let version = wanted_versions.first().copied().or(cluster_version);
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::with_tests(&tests),

@@ -7,8 +7,10 @@ use serde_json::json;
 
 pub fn version() -> ExitCode {
     let version = env!("CARGO_PKG_VERSION");
-    let kubernetes = Kubernetes::default().to_string();
-    print_line(format!("gauntlet {version}\ndefault Kubernetes version: {kubernetes}"));
+    let (kubernetes, packaged) = (Kubernetes::NEWEST.to_string(), Kubernetes::PACKAGED);
+    print_line(format!(
+        "gauntlet {version}\ndefault Kubernetes version: {kubernetes}, or {packaged} without downloads"
+    ));
     print_json(|| json!({"version": version, "default_kubernetes": kubernetes}));
     ExitCode::Passed
 }

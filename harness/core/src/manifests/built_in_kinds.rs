@@ -47,6 +47,12 @@ pub fn served_by(minor: u32) -> impl Iterator<Item = &'static str> {
     })
 }
 
+/// The first minor version of Kubernetes that serves a kind, if that kind is current and older versions lack it.
+pub fn added_in(api_version: &str, kind: &str) -> Option<u32> {
+    let prefix = format!("{api_version}/{kind} ");
+    KINDS.lines().find_map(|line| line.strip_prefix(&prefix)?.parse().ok())
+}
+
 /// The names of the kinds that the newest Kubernetes version serves, such as `Deployment`.
 pub fn names() -> impl Iterator<Item = &'static str> {
     served_by(u32::MAX).filter_map(|kind| kind.rsplit('/').next())
@@ -67,5 +73,7 @@ mod tests {
         ] {
             assert_eq!(served_by(minor).any(|served| served == kind), is_served, "{kind} in 1.{minor}");
         }
+        assert_eq!(added_in("networking.k8s.io/v1", "ServiceCIDR"), Some(33));
+        assert_eq!(added_in("flowcontrol.apiserver.k8s.io/v1beta3", "FlowSchema"), None);
     }
 }

@@ -126,7 +126,7 @@ const ADD_ON_NAMESPACES: [&str; 17] = [
 ];
 
 /// Built-in Kubernetes API groups, including removed ones.
-const OWN_GROUPS: [&str; 24] = [
+const OWN_GROUPS: [&str; 25] = [
     "",
     "admissionregistration.k8s.io",
     "apiextensions.k8s.io",
@@ -151,6 +151,7 @@ const OWN_GROUPS: [&str; 24] = [
     "resource.k8s.io",
     "scheduling.k8s.io",
     "storage.k8s.io",
+    "storagemigration.k8s.io",
 ];
 
 /// Whether this API group is, or once was, built into Kubernetes. Kinds in other groups need a

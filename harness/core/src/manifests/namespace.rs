@@ -4,15 +4,17 @@ use super::{Manifest, OWN_GROUPS};
 use serde_json::Value;
 
 /// Built-in cluster-scoped kinds: `kubectl api-resources --namespaced=false`.
-pub const CLUSTER_SCOPED: [&str; 27] = [
+pub const CLUSTER_SCOPED: [&str; 30] = [
     "APIService",
     "CSIDriver",
     "CSINode",
     "CertificateSigningRequest",
     "ClusterRole",
     "ClusterRoleBinding",
+    "ClusterTrustBundle",
     "CustomResourceDefinition",
     "DeviceClass",
+    "DeviceTaintRule",
     "FlowSchema",
     "IPAddress",
     "IngressClass",
@@ -27,6 +29,7 @@ pub const CLUSTER_SCOPED: [&str; 27] = [
     "RuntimeClass",
     "ServiceCIDR",
     "StorageClass",
+    "StorageVersionMigration",
     "ValidatingAdmissionPolicy",
     "ValidatingAdmissionPolicyBinding",
     "ValidatingWebhookConfiguration",

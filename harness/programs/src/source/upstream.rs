@@ -13,6 +13,10 @@ use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::{Seek, Write};
 use std::path::Path;
+use std::time::Duration;
+
+/// How long a site may take to show that it has a release.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The environment variable that controls upstream downloads. The value `never` turns them off. Any other value is the
 /// URL of a mirror, which serves `https://HOST/PATH` at `MIRROR/HOST/PATH`.
@@ -77,6 +81,21 @@ impl Source for Upstream {
 
     fn unavailable(&self) -> Option<String> {
         (self.mirror.as_deref() == Some("never")).then(|| format!("{VARIABLE} is never"))
+    }
+
+    async fn obstacle(&self) -> Option<String> {
+        if let Some(why) = self.unavailable() {
+            return Some(why);
+        }
+        let url = &self.downloads.first()?.checksums;
+        let asked = async {
+            let client = Client::new(vec![], notice).map_err(failed(url))?;
+            self.get(&client, url, HeaderMap::new()).await.map_err(failed(url))
+        };
+        match tokio::time::timeout(ANSWERS_WITHIN, asked).await {
+            Ok(answer) => answer.err().map(|refused| refused.message),
+            Err(_) => Some(format!("{url} does not answer")),
+        }
     }
 
     async fn fetch(&self, release: &Release, directory: &Path) -> Result<(), NotFetched> {

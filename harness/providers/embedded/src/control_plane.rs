@@ -14,7 +14,8 @@ use serde_json::Value;
 /// The choice of control plane, which is used both for embedded clusters and to validate manifests.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ControlPlane {
-    pub version: Kubernetes,
+    /// `None` for the default version.
+    pub version: Option<Kubernetes>,
     /// If set, missing programs are not downloaded.
     pub no_install: bool,
 }
@@ -26,7 +27,14 @@ impl ControlPlane {
     /// The programs are not available. The error says what to download.
     pub async fn programs(&self, version: Option<Kubernetes>) -> Result<Programs, Error> {
         let finder = Finder::default();
-        let version = version.unwrap_or(self.version);
+        let version = match version.or(self.version) {
+            Some(version) => version,
+            None => {
+                let default = Kubernetes::settle_default(self.no_install).await;
+                Kubernetes::announce_fallback();
+                default
+            }
+        };
         let mut found = finder.ensure(&releases::kubernetes(version), self.no_install).await?;
         found.extend(finder.ensure(&releases::etcd(), self.no_install).await?);
         let names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

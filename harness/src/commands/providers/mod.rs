@@ -92,14 +92,7 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
         "kind" => Arc::new(kind(details)?),
         _ => Arc::new(Embedded {
             control_plane: ControlPlane {
-                version: details
-                    .kind
-                    .map(KindArgs::versions)
-                    .transpose()?
-                    .into_iter()
-                    .flatten()
-                    .next()
-                    .unwrap_or_default(),
+                version: details.kind.map(KindArgs::versions).transpose()?.into_iter().flatten().next(),
                 no_install: details.no_install,
             },
             host_access: details.host_access,

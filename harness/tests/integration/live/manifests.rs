@@ -243,15 +243,51 @@ spec:
 
 fn warnings_of_the_api_are_reported_with_their_objects() {
     live_test::require_root();
-    let manifests = shop("settings").replace("spec: {selector:", "spec: {internalTrafficPolicy: Local, selector:");
+    let manifests =
+        shop("settings").replace("      containers:", "      shareProcessNamespace: true\n      containers:");
     let old = "---\n{apiVersion: v1, kind: Endpoints, metadata: {name: old, namespace: shop}}\n";
     let manifests = format!("{manifests}\n{old}");
     let says = [
-        "ignores internalTrafficPolicy: Local (Service shop/web)",
+        "ignores shareProcessNamespace (Deployment shop/web)",
         "API warning: v1 Endpoints is deprecated",
         "(Endpoints shop/old)",
     ];
     assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
+}
+
+fn the_containers_of_a_pod_share_memory_and_reach_a_host_port() {
+    live_test::require_root();
+    let job = "apiVersion: batch/v1
+kind: Job
+metadata: {name: share}
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      initContainers: [{name: write, image: busybox, command: [sh, -c, 'echo shared > /dev/shm/index.html']}]
+      containers:
+        - name: read
+          image: busybox
+          ports: [{containerPort: 80, hostPort: 8080}]
+          env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]
+          command: [sh, -c, 'httpd -h /dev/shm; until wget -qO /tmp/got $NODE:8080; do sleep 0.1; done; grep shared /tmp/got']
+";
+    assert_says(&ended(&Place::new(), job, "deployment.ready"), 0, &["1 passed"]);
+}
+
+fn a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment() {
+    live_test::require_root();
+    let volume = "      volumes: [{name: files, nfs: {server: files.invalid, path: /}}]\n      containers:";
+    let ended = ended(&Place::new(), &shop("settings").replace("      containers:", volume), "deployment.ready");
+    assert_says(&ended, 3, &["does not support volumes of the type nfs"]);
+}
+
+fn a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it() {
+    let policy = "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicy, metadata: {name: a}}";
+    let ended =
+        Place::with_files(&[("policy.yaml", policy)]).gauntlet(&["lint", "policy.yaml", "--kubernetes", "1.34"]);
+    assert_says(&ended, 1, &["from 1.36 on"]);
 }
 
 fn a_misspelt_official_image_gets_no_stub() {
@@ -363,6 +399,10 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_failed_test_of_a_dependency_is_named_with_its_log_and_without_its_secret,
         a_finding_is_reported_at_its_source_line,
+        the_containers_of_a_pod_share_memory_and_reach_a_host_port,
+        #[slow]
+        a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment,
+        a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it,
         objects_without_a_namespace_get_the_given_one,
         #[slow]
         a_chart_is_rendered_with_the_values_that_are_given,

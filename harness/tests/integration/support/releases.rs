@@ -19,9 +19,15 @@ pub fn helm() -> PathBuf {
     fetch(&releases::helm())["helm"].clone()
 }
 
+/// The version that a run without `--kubernetes` uses on this machine.
+#[tokio::main(flavor = "current_thread")]
+pub async fn default_kubernetes() -> Kubernetes {
+    Kubernetes::settle_default(false).await
+}
+
 /// The default version of Kubernetes, and etcd.
 pub fn control_plane() -> Found {
-    let mut programs = fetch(&releases::kubernetes(Kubernetes::default()));
+    let mut programs = fetch(&releases::kubernetes(default_kubernetes()));
     programs.extend(fetch(&releases::etcd()));
     programs
 }

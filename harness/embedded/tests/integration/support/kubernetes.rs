@@ -15,7 +15,7 @@ pub fn programs() -> Programs {
 #[tokio::main(flavor = "current_thread")]
 async fn fetch() -> Programs {
     let finder = Finder::default();
-    let version = Kubernetes::default();
+    let version = Kubernetes::settle_default(false).await;
     let mut found = finder.ensure(&releases::kubernetes(version), false).await.unwrap();
     found.extend(finder.ensure(&releases::etcd(), false).await.unwrap());
     let names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];

@@ -1,0 +1,29 @@
+//! A built-in kind that a cluster lacks because its Kubernetes is too old.
+
+use crate::Kubernetes;
+use gauntlet_core::manifests::built_in_kinds;
+use serde_json::Value;
+use std::fmt;
+
+/// The kind of an object that only newer versions of Kubernetes serve. It displays as a clause that names the first.
+pub(crate) struct NewerKind {
+    first_minor: u32,
+}
+
+impl NewerKind {
+    pub fn of(object: &Value) -> Option<Self> {
+        let first_minor = built_in_kinds::added_in(object["apiVersion"].as_str()?, object["kind"].as_str()?)?;
+        Some(Self { first_minor })
+    }
+
+    /// Whether the kind is missing because the newest Kubernetes could not be had, which is not the deployment's fault.
+    pub fn is_lost_by_fallback(&self) -> bool {
+        Kubernetes::has_fallen_back() && self.first_minor > Kubernetes::PACKAGED.minor()
+    }
+}
+
+impl fmt::Display for NewerKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Kubernetes has this kind from 1.{} on", self.first_minor)
+    }
+}
