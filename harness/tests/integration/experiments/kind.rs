@@ -11,7 +11,9 @@ use gauntlet_provider_embedded::default_state_dir;
 use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
 use gauntlet_provider_kind::topology::{NodeImage, Topology};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::Node;
+use kube::api::{Api, Patch, PatchParams};
+use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -93,6 +95,11 @@ impl ClusterBackend for Emptied {
 
     async fn shutdown(&self, access: &Access, _: &str) -> Result<(), Error> {
         let (_, errors) = ownership::remove(access, |run| run == self.run, EMPTY_WITHIN).await;
-        errors.into_iter().next().map_or(Ok(()), Err)
+        errors.into_iter().next().map_or(Ok(()), Err)?;
+        // A run takes this label from the control plane node, but the next run's self-test needs it for its volume.
+        let node = format!("gauntlet-{ID}-control-plane");
+        let patch = Patch::Merge(json!({"metadata": {"labels": {"kubernetes.io/hostname": node}}}));
+        let labelled = Api::<Node>::all(access.client.clone()).patch(&node, &PatchParams::default(), &patch).await;
+        labelled.map(drop).map_err(|error| Error::harness(format!("cannot label {node}: {error}")))
     }
 }
