@@ -59,8 +59,21 @@ jobs:
         with:
           name: gauntlet-chart-${{ matrix.chart }}-${{ matrix.variant }}
           path: reports
-  # The five experiments on kind, with a node image from packages: four must end as on embedded clusters.
-  # No package enforces NetworkPolicies, so network.matrix must be inconclusive.
+  # Kubernetes' own tests, against an embedded cluster of the default version.
+  conformance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [conformance, further]
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: cargo build -p gauntlet
+      - run: sudo env "PATH=$PATH" SUITE=${{ matrix.suite }} .ci/conformance target/debug/gauntlet
+      - if: failure()
+        run: sudo tail --lines 2000 target/${{ matrix.suite }}/log
+  # The five experiments on kind, with a node image from packages: they must end as on embedded clusters.
   kind-experiments:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
