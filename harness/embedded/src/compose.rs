@@ -1,7 +1,6 @@
 //! Starts the parts of a cluster and connects them: the control plane, the network, the nodes and the provisioner.
 
 use std::fs;
-use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -132,14 +131,16 @@ async fn serve_nodes(
     pki: &Pki,
     parts: &mut Parts,
 ) -> Result<()> {
-    let addresses: Vec<Ipv4Addr> =
-        config.node_indices().values().map(|node| node.address()).chain([CONTROL_PLANE]).collect();
-    let names: Vec<String> =
-        addresses.iter().map(ToString::to_string).chain([bootstrap::METRICS_HOST.to_owned()]).collect();
-    let tls = pki.for_api_server(&names)?;
-    for address in addresses {
+    let mut places = vec![(CONTROL_PLANE, network.namespace().clone())];
+    for node in &config.nodes {
+        let (index, namespace) = network.node(&node.name).doing(|| "serve a node")?;
+        places.push((index.address(), namespace));
+    }
+    let names = places.iter().map(|(address, _)| address.to_string()).chain([bootstrap::METRICS_HOST.to_owned()]);
+    let tls = pki.for_api_server(&names.collect::<Vec<String>>())?;
+    for (address, namespace) in places {
         let listener =
-            network.listen((address, embedded_node::PORT).into()).await.doing(|| "listen for the API server")?;
+            namespace.listen((address, embedded_node::PORT).into()).await.doing(|| "listen for the API server")?;
         parts.add("server of a node", always_ok(server::serve(nodes.agent().clone(), listener, tls.clone())));
     }
     Ok(())

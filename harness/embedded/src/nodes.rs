@@ -171,16 +171,18 @@ impl PodNetwork for Network {
         Ok(Attachment { netns, address: IpAddr::V4(attached.address) })
     }
 
-    fn host_namespace(&self) -> PathBuf {
-        self.cluster.namespace().path().to_owned()
+    fn host_namespace(&self, node: &str) -> Result<PathBuf, String> {
+        let (_, namespace) = self.cluster.node(node).map_err(|error| error.to_string())?;
+        Ok(namespace.path().to_owned())
     }
 
     async fn detach(&self, pod_uid: &str) -> Result<(), String> {
         self.cluster.detach(pod_uid).await.map_err(|error| error.to_string())
     }
 
-    async fn connect(&self, to: SocketAddr) -> std::io::Result<TcpStream> {
-        self.cluster.connect(to).await.map_err(into_io)
+    async fn connect(&self, node: &str, to: SocketAddr) -> std::io::Result<TcpStream> {
+        let (_, namespace) = self.cluster.node(node).map_err(into_io)?;
+        namespace.connect(to).await.map_err(into_io)
     }
 
     async fn connect_from(&self, pod_uid: &str, to: SocketAddr) -> std::io::Result<TcpStream> {

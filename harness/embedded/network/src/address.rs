@@ -4,6 +4,7 @@
 //! |---|---|
 //! | pods of node *i* | `10.244.i.2` to `10.244.i.254` |
 //! | node *i* | `10.200.0.i` |
+//! | the router: the source of what the cluster's namespace sends to pods and nodes | `10.200.0.252` |
 //! | the name server of the nodes, which knows no name of the cluster | `10.200.0.253` |
 //! | control plane: the API server | `10.200.0.254` |
 //! | the DNS server, in the pod range because NetworkPolicies select it as a pod | `10.244.0.10` |
@@ -17,6 +18,10 @@ use std::net::Ipv4Addr;
 
 /// The address of the API server inside the cluster's network namespace.
 pub const CONTROL_PLANE: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 254);
+
+/// The source address of connections from the cluster's namespace to pods and nodes, such as the API server's. No
+/// NetworkPolicy or fault applies to it. A node reaches its own node ports at this address.
+pub const ROUTER: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 252);
 
 /// The name server that a node's own `resolv.conf` would name.
 pub const NODE_DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 253);
@@ -93,6 +98,11 @@ impl NodeIndex {
         Ipv4Addr::new(10, 244, self.0, host)
     }
 
+    /// The node that has this address.
+    pub fn from_address(address: Ipv4Addr) -> Option<Self> {
+        Self::new(address.octets()[3]).filter(|node| node.address() == address)
+    }
+
     /// The node that a pod's address belongs to; `None` for other addresses.
     pub fn from_pod_address(address: Ipv4Addr) -> Option<Self> {
         match address.octets() {
@@ -123,7 +133,7 @@ mod tests {
     #[test]
     fn no_node_takes_the_control_planes_address() {
         let all = (0..=u8::MAX).filter_map(NodeIndex::new);
-        assert!(all.clone().all(|node| ![CONTROL_PLANE, NODE_DNS_SERVER].contains(&node.address())));
+        assert!(all.clone().all(|node| ![CONTROL_PLANE, NODE_DNS_SERVER, ROUTER].contains(&node.address())));
         assert_eq!(all.count(), usize::from(NodeIndex::MAX));
     }
 }

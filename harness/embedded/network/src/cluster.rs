@@ -1,10 +1,9 @@
 //! Creates the cluster's network namespace, and attaches pods to it. In this module, "namespace" always means a Linux
 //! network namespace.
 //!
-//! Each pod has its own namespace, which a veth pair connects to the cluster's. The pod's end is `eth0`, with a `/32`
-//! address and a default route to [`POD_GATEWAY`]. The cluster's end has a `/32` route to the pod. That route's source
-//! is the address of the pod's node, so that the kubelet's probes come from the node. MAC addresses are fixed and
-//! entered as permanent neighbours, so there is no ARP delay.
+//! Each pod and each node has its own namespace, which a veth pair connects to the cluster's. The inner end is `eth0`,
+//! with a `/32` address and a default route to [`POD_GATEWAY`]. The cluster's end has a `/32` route to that address.
+//! MAC addresses are fixed and entered as permanent neighbours, so there is no ARP delay.
 
 use std::collections::HashMap;
 use std::fs;
@@ -22,7 +21,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
 use crate::address::{
-    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NODE_DNS_SERVER, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX,
+    CONTROL_PLANE, DNS_SERVER, GATEWAY_MAC, NODE_DNS_SERVER, NodeIndex, POD_GATEWAY, POD_NETWORK, POD_PREFIX, ROUTER,
     SERVICE_NETWORK, SERVICE_PREFIX, pod_mac,
 };
 use crate::delays::Delays;
@@ -83,6 +82,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     pools: HashMap<NodeIndex, Pool>,
+    /// Nodes by name.
+    nodes: HashMap<String, (NodeIndex, NetNs)>,
     /// Pods by uid.
     pods: HashMap<String, (PodAttachment, NetNs)>,
 }
@@ -129,19 +130,24 @@ impl ClusterNetwork {
         nft::load(self.namespace(), policies::WHAT, policies).await
     }
 
-    /// The cluster's namespace, which has the addresses of the nodes and the control plane. Pods with `hostNetwork` run
-    /// in it too.
+    /// The cluster's namespace, which routes all traffic and has the addresses of the control plane.
     pub fn namespace(&self) -> &NetNs {
         &self.shared.namespace
     }
 
-    /// Assigns a node its address and registers its name for faults. Idempotent.
+    /// Creates the namespace of a node, and registers its name for faults.
     pub async fn add_node(&self, name: &str, node: NodeIndex) -> Result<()> {
         self.faults().add_node(name, node).await;
         let shared = self.shared.clone();
-        blocking(move || shared.socket.lock().add_address(LOOPBACK, node.address())).await?;
-        self.shared.state.lock().pools.entry(node).or_insert_with(|| Pool::new(node));
+        let namespace = blocking(move || shared.add_namespace(node.address(), NODE_SYSCTLS)).await?;
+        self.shared.state.lock().nodes.insert(name.to_owned(), (node, namespace));
         Ok(())
+    }
+
+    /// The index of a node, and the namespace in which its kubelet and its pods with `hostNetwork` run.
+    pub fn node(&self, name: &str) -> Result<(NodeIndex, NetNs)> {
+        let node = self.shared.state.lock().nodes.get(name).cloned();
+        node.ok_or(std::io::ErrorKind::NotFound).map_err(std::io::Error::from).doing(|| format!("find node {name}"))
     }
 
     /// Creates the namespace of the pod with the uid `pod`, and gives it an unused address of its node. If the pod is
@@ -160,7 +166,7 @@ impl ClusterNetwork {
             pool.take().ok_or_else(full).doing(|| format!("attach pod {pod} to the network"))?
         };
         let shared = self.shared.clone();
-        match blocking(move || shared.set_up_pod(address, node)).await {
+        match blocking(move || shared.add_namespace(address, POD_SYSCTLS)).await {
             Ok(namespace) => {
                 let attachment = PodAttachment { netns: namespace.path().to_owned(), address };
                 self.shared.state.lock().pods.insert(pod.to_owned(), (attachment.clone(), namespace));
@@ -283,7 +289,7 @@ impl ClusterNetwork {
         &self.shared.coverage
     }
 
-    /// Opens a connection from the cluster's namespace, as the kubelet does for a probe. There is no timeout.
+    /// Opens a connection from the cluster's namespace. There is no timeout.
     pub async fn connect(&self, to: SocketAddr) -> Result<TcpStream> {
         self.namespace().connect(to).await
     }
@@ -330,7 +336,7 @@ impl ClusterNetwork {
             faults: self.faults(),
             met_delays: self.met_delays(),
         };
-        let host_ports = host_ports::run(store.clone(), self.namespace().clone(), shutdown.clone());
+        let host_ports = host_ports::run(store.clone(), self, shutdown.clone());
         let policies = policies::run(store, network, delays, shutdown);
         let (served, served_nodes, ..) = tokio::join!(dns, node_dns, outside, services, host_ports, policies);
         served.and(served_nodes)
@@ -340,7 +346,7 @@ impl ClusterNetwork {
     ///
     /// Interfaces, routes and rules are removed with the namespaces, once no process is left in them.
     pub async fn destroy(self) -> Vec<Error> {
-        self.shared.state.lock().pods.clear();
+        *self.shared.state.lock() = State::default();
         let directory = self.shared.directory.clone();
         blocking(move || Ok(crate::sweep::sweep(&directory))).await.unwrap_or_else(|error| vec![error])
     }
@@ -355,11 +361,12 @@ impl ClusterNetwork {
 }
 
 impl Shared {
-    fn set_up_pod(&self, address: Ipv4Addr, node: NodeIndex) -> Result<NetNs> {
+    /// Creates the namespace of a pod or a node, and connects it to the cluster's.
+    fn add_namespace(&self, address: Ipv4Addr, settings: &[(&str, &str)]) -> Result<NetNs> {
         let index = veth_index(address);
         let cluster = self.namespace.file();
         let (namespace, ()) = NetNs::create(|| {
-            sysctl(POD_SYSCTLS)?;
+            sysctl(settings)?;
             allow_unprivileged_ping()?;
             let mut socket = RouteSocket::open()?;
             socket.set_up(LOOPBACK)?;
@@ -374,7 +381,7 @@ impl Shared {
         let mut socket = self.socket.lock();
         socket.set_up(index)?;
         socket.add_neighbour(index, address, pod_mac(address))?;
-        socket.add_link_route((address, 32), index, node.address())?;
+        socket.add_link_route((address, 32), index, ROUTER)?;
         Ok(namespace)
     }
 }
@@ -402,6 +409,10 @@ const CLUSTER_SYSCTLS: &[(&str, &str)] = &[
 const POD_SYSCTLS: &[(&str, &str)] =
     &[("ipv4/ip_unprivileged_port_start", "0"), ("ipv6/conf/default/disable_ipv6", "1")];
 
+/// The kernel parameters of a node's namespace. A host port of its loopback address leads to a pod.
+const NODE_SYSCTLS: &[(&str, &str)] =
+    &[("ipv4/conf/default/route_localnet", "1"), ("ipv6/conf/default/disable_ipv6", "1")];
+
 /// Allows all groups to use ping. If the kernel refuses the full range of group ids, as it does in a user namespace
 /// that maps only some of them, the first 65536 ids are allowed instead.
 fn allow_unprivileged_ping() -> Result<()> {
@@ -414,8 +425,9 @@ fn set_up_cluster() -> Result<RouteSocket> {
     sysctl(CLUSTER_SYSCTLS)?;
     let mut socket = RouteSocket::open()?;
     socket.set_up(LOOPBACK)?;
-    for address in
-        [CONTROL_PLANE, DNS_SERVER, NODE_DNS_SERVER].into_iter().chain(crate::outside::HOSTS.map(|host| host.address))
+    for address in [CONTROL_PLANE, DNS_SERVER, NODE_DNS_SERVER, ROUTER]
+        .into_iter()
+        .chain(crate::outside::HOSTS.map(|host| host.address))
     {
         socket.add_address(LOOPBACK, address)?;
     }
@@ -439,9 +451,11 @@ fn sysctl(settings: &[(&str, &str)]) -> Result<()> {
     Ok(())
 }
 
-fn veth_name(pod: Ipv4Addr) -> String {
-    let [_, _, node, host] = pod.octets();
-    format!("pod{node}-{host}")
+fn veth_name(address: Ipv4Addr) -> String {
+    match address.octets() {
+        [_, _, 0, node] => format!("node{node}"),
+        [_, _, node, host] => format!("pod{node}-{host}"),
+    }
 }
 
 fn veth_index(pod: Ipv4Addr) -> u32 {

@@ -1,9 +1,9 @@
 //! The network of an embedded cluster, inside a network namespace of its own.
 //!
-//! One network namespace holds the whole cluster. Each node is an address in it, and each pod has its own namespace,
-//! which a veth pair joins to the cluster's. Pods are routed, never bridged, so every packet between two pods passes
-//! the netfilter hooks of the cluster's namespace, even if both pods are on one node. Services, NetworkPolicies and
-//! faults are implemented at these hooks.
+//! One network namespace holds the whole cluster. Each node and each pod has its own namespace, which a veth pair joins
+//! to the cluster's. They are routed, never bridged, so every packet between two of them passes the netfilter hooks of
+//! the cluster's namespace, even if both pods are on one node. Services, NetworkPolicies and faults are implemented at
+//! these hooks.
 //!
 //! The host's interfaces, routes and firewall are neither needed nor changed, and several clusters can use the same
 //! addresses at the same time.

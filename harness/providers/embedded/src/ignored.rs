@@ -68,17 +68,10 @@ const HANDLED: [(&str, &str); 17] = [
 
 /// A remark for the report that lists the ignored settings of these objects. `None` if they use no such setting.
 pub fn remark(objects: &[Value]) -> Option<Finding> {
-    let has_host_network = objects.iter().any(|object| pod(object)["hostNetwork"] == true);
     let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for object in objects {
         let mut found = BTreeSet::new();
         unhandled(pod(object), "pod", "", &mut found);
-        // All nodes share one host network, so the node of such a client is unknown.
-        for policy in ["externalTrafficPolicy", "internalTrafficPolicy"] {
-            if has_host_network && object["kind"] == "Service" && object["spec"][policy] == "Local" {
-                found.insert(format!("{policy}: Local for clients with hostNetwork"));
-            }
-        }
         for setting in found {
             settings.entry(setting).or_default().push(name_of(object));
         }
@@ -140,15 +133,6 @@ mod tests {
             let mut found = BTreeSet::new();
             unhandled(&spec, "pod", "", &mut found);
             assert_eq!(Vec::from_iter(found), expected, "{spec}");
-        }
-    }
-
-    #[test]
-    fn a_local_policy_is_named_only_beside_pods_on_the_host_network() {
-        let service = json!({"kind": "Service", "spec": {"internalTrafficPolicy": "Local"}});
-        for is_on_host in [false, true] {
-            let pod = json!({"kind": "Pod", "spec": {"hostNetwork": is_on_host}});
-            assert_eq!(remark(&[service.clone(), pod]).is_some(), is_on_host);
         }
     }
 }

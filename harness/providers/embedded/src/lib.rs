@@ -26,12 +26,10 @@ mod silence;
 use async_trait::async_trait;
 use cluster::Running;
 use gauntlet_cluster::host::{packages, programs};
-use gauntlet_cluster::images::{containers, is_listener};
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
-use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::resolved_image::ResolvedImages;
 use gauntlet_core::{Contract, Error, Finding, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
@@ -153,7 +151,7 @@ impl Provider for Embedded {
         objects.iter_mut().filter(|object| object["kind"] == "StorageClass").for_each(use_embedded_provisioner);
         // All nodes are alike, so any of them may run a pod.
         objects.iter_mut().for_each(|object| drop(place_anywhere(object)));
-        gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
+        gauntlet_cluster::images::listening(objects, images)
     }
 
     fn remarks(&self, objects: &[Value]) -> Vec<Finding> {
@@ -271,24 +269,6 @@ fn use_embedded_provisioner(class: &mut Value) {
             class["volumeBindingMode"] = "Immediate".into();
         }
     }
-}
-
-/// Moves pods that consist only of stubs from `hostNetwork` to the pod network. All embedded nodes share one host
-/// network, so the pods of a DaemonSet would conflict over their host ports.
-fn on_pod_network(mut object: Value) -> Value {
-    if !containers(&object).all(is_listener) {
-        return object;
-    }
-    let spec = spec_path(&object).and_then(|path| object.pointer_mut(path));
-    if let Some(spec) = spec.filter(|spec| spec["hostNetwork"] == true) {
-        spec["hostNetwork"] = false.into();
-        for list in ["initContainers", "containers"] {
-            let containers = spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
-            let ports = containers.filter_map(|container| container.get_mut("ports")?.as_array_mut()).flatten();
-            ports.filter_map(Value::as_object_mut).for_each(|port| drop(port.remove("hostPort")));
-        }
-    }
-    object
 }
 
 /// A cluster as `gauntlet cluster list` shows it.
@@ -448,7 +428,6 @@ fn startable(program: std::io::Result<PathBuf>) -> Result<PathBuf, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_cluster::images::PROGRAM;
 
     #[test]
     fn a_missing_program_is_invalid_input_with_a_hint() {
@@ -495,22 +474,5 @@ mod tests {
             use_embedded_provisioner(&mut class);
             assert_eq!(class["provisioner"], expected);
         }
-    }
-
-    #[test]
-    fn only_stubs_are_moved_off_the_host_network() {
-        let set = |command: Value| {
-            let container = json!({"command": command, "ports": [{"containerPort": 9100, "hostPort": 9100}]});
-            json!({
-                "kind": "DaemonSet",
-                "spec": {"template": {"spec": {"hostNetwork": true, "containers": [container]}}},
-            })
-        };
-        let stub = on_pod_network(set(json!([PROGRAM, "agent", "listener", "9100"])));
-        let spec = &stub["spec"]["template"]["spec"];
-        assert_eq!(spec["hostNetwork"], false);
-        assert_eq!(spec["containers"][0]["ports"], json!([{"containerPort": 9100}]));
-        let real = set(json!(["redis-server"]));
-        assert_eq!(on_pod_network(real.clone()), real);
     }
 }

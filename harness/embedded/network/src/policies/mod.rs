@@ -9,11 +9,10 @@
 //!
 //! Kubernetes leaves some behaviour to the network plugin. This one behaves as follows:
 //! - A change affects established connections: every packet from the initiating side is evaluated.
-//! - All nodes share the cluster's network namespace. Traffic from that namespace counts as coming from the pod's own
-//!   node, and is always allowed. This covers probes, pods with `hostNetwork` and the API server's proxy. A pod may
-//!   always reach its own node's address too.
-//! - Traffic that the cluster's namespace sends through a Service, such as a call of a webhook, is the exception. It
-//!   comes from the control plane's address, and policies apply to it.
+//! - Traffic between a pod and its own node is always allowed, which covers probes. So is the API server's proxy. A pod
+//!   with `hostNetwork` on another node is a client like any host outside.
+//! - Traffic that the cluster's namespace sends through a Service, such as a call of a webhook, comes from the
+//!   control plane's address, and policies apply to it.
 //! - `ipBlock` matches any address, including those of pods. The API server is matched by its own address, not by the
 //!   address of its Service.
 //! - The DNS server is not a pod here, but policies treat it as a pod in `kube-system` with the label

@@ -1,8 +1,8 @@
 //! Builds the nftables table for compiled policies.
 //!
-//! Packets between pods pass the `forward` hook. Packets from a pod to an address in the cluster's namespace (a node,
-//! the API server, DNS, an external host) pass `input`. Packets from those addresses pass `output`, where policies
-//! apply only to the control plane's connections to pods; all other packets count as coming from the pod's own node.
+//! Packets between pods and nodes pass the `forward` hook. Packets for an address in the cluster's namespace (the API
+//! server, DNS, an external host) pass `input`. Packets from those addresses pass `output`, where policies apply only
+//! to the control plane's connections to pods.
 //! The rules see the address of a Service's endpoint, not of the Service, because DNAT happens before these hooks.
 //!
 //! The rules evaluate every packet from the side that opened a connection, so a change of policies also affects

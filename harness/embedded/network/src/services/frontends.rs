@@ -8,7 +8,7 @@ use embedded_apimachinery::object::{self, int_at, list_at, str_at};
 use serde_json::Value;
 
 use super::endpoints::{Endpoints, Node};
-use crate::address::NodeIndex;
+use crate::address::{NodeIndex, ROUTER};
 use crate::conntrack::Targets;
 
 /// How long session affinity lasts unless the Service says otherwise, in seconds.
@@ -31,8 +31,10 @@ pub struct Frontend {
     pub affinity: Option<i64>,
     /// The endpoints, sorted. If there are none, connections are refused.
     pub backends: Vec<SocketAddrV4>,
-    /// The nodes whose pods get other endpoints at the cluster address. If they get none, their packets are dropped.
+    /// The nodes that, with their pods, get other endpoints at the cluster address. With none, packets are dropped.
     pub by_node: BTreeMap<NodeIndex, Vec<SocketAddrV4>>,
+    /// With `externalTrafficPolicy: Local`, the endpoints at each node's port, for other nodes.
+    pub external: BTreeMap<NodeIndex, Vec<SocketAddrV4>>,
     /// The endpoints that keep their UDP flows.
     pub serving: Vec<SocketAddrV4>,
 }
@@ -69,6 +71,10 @@ fn service_frontends(service: &Value, slices: &[&Value], nodes: &[Node<'_>]) -> 
             }),
             backends: endpoints.usable(),
             by_node: nodes.iter().filter_map(|node| Some((node.index, on_node(service, &endpoints, node)?))).collect(),
+            external: match str_at(service, "/spec/externalTrafficPolicy") {
+                "Local" => nodes.iter().map(|node| (node.index, endpoints.local(node))).collect(),
+                _ => BTreeMap::new(),
+            },
             serving: endpoints.serving(),
         })
     };
@@ -87,7 +93,8 @@ fn on_node(service: &Value, endpoints: &Endpoints<'_>, node: &Node<'_>) -> Optio
 
 /// Where the UDP flows of these frontends may stay.
 pub(super) fn udp_targets(frontends: &[Frontend], nodes: &[Object]) -> Targets {
-    let nodes: Vec<Ipv4Addr> = nodes.iter().filter_map(|node| Some(Node::new(node)?.index.address())).collect();
+    let nodes: Vec<Ipv4Addr> =
+        nodes.iter().filter_map(|node| Some(Node::new(node)?.index.address())).chain([ROUTER]).collect();
     let mut targets = Targets::new();
     for frontend in frontends.iter().filter(|frontend| frontend.protocol == "udp") {
         let cluster = frontend.cluster_ips.iter().map(|address| SocketAddrV4::new(*address, frontend.port));

@@ -3,7 +3,7 @@
 //! A verdict map sends each new connection for a ClusterIP and port, or for a node port, to the chain of its Service.
 //! That chain picks an endpoint at random, among those for the client's node. With session affinity, a set for each
 //! endpoint remembers its clients. A pod that reaches itself through a Service gets its node's address as the source,
-//! so that the reply passes these rules again.
+//! and a node the router's, so that the reply passes these rules again.
 //!
 //! Other packets for the Service range are handled as kube-proxy does. They are refused if the address belongs to a
 //! Service, which means that the port has no endpoints or is not a port of that Service. Otherwise they are dropped.
@@ -13,7 +13,7 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use super::frontends::Frontend;
-use crate::address::{NODE_CIDR, NodeIndex, POD_CIDR, SERVICE_CIDR};
+use crate::address::{NODE_CIDR, NodeIndex, POD_CIDR, ROUTER, SERVICE_CIDR};
 use crate::nft::table::Table;
 
 /// The name of the table for Services. Policies and faults have their own tables.
@@ -39,7 +39,9 @@ pub fn table(frontends: &[Frontend]) -> Table {
     table.set("cluster-ips", "ipv4_addr", cluster_ips);
     let hairpins = open.iter().flat_map(|(f, _)| f.backends.iter().chain(&f.serving)).filter_map(|backend| {
         let ip = *backend.ip();
-        Some((format!("{ip} . {ip}"), NodeIndex::from_pod_address(ip)?.address().to_string()))
+        let of_pod = NodeIndex::from_pod_address(ip).map(NodeIndex::address);
+        let source = of_pod.or(NodeIndex::from_address(ip).map(|_| ROUTER))?;
+        Some((format!("{ip} . {ip}"), source.to_string()))
     });
     table.map("hairpins", "ipv4_addr . ipv4_addr : ipv4_addr", hairpins);
     table
@@ -51,9 +53,14 @@ fn add_chain(table: &mut Table, frontend: &Frontend) -> String {
     let address = frontend.cluster_ips.first().copied().unwrap_or(Ipv4Addr::UNSPECIFIED);
     let name = format!("svc-{address}-{}-{}", frontend.protocol, frontend.port);
     let mut rules = Vec::new();
-    for (node, backends) in &frontend.by_node {
-        let from_node = format!("ip saddr {} ip daddr {SERVICE_CIDR}", node.pod_cidr());
-        rules.extend(choice(table, &name, frontend, backends).iter().map(|rule| format!("{from_node} {rule}")));
+    let internal = frontend.by_node.iter().map(|(node, backends)| {
+        (format!("ip saddr {{ {}, {} }} ip daddr {SERVICE_CIDR}", node.address(), node.pod_cidr()), backends)
+    });
+    let external = frontend.external.iter();
+    let external =
+        external.map(|(node, backends)| (format!("ip saddr != {POD_CIDR} ip daddr {}", node.address()), backends));
+    for (clients, backends) in internal.chain(external) {
+        rules.extend(choice(table, &name, frontend, backends).iter().map(|rule| format!("{clients} {rule}")));
     }
     rules.extend(choice(table, &name, frontend, &frontend.backends));
     let mut comment = frontend.name.clone();
@@ -136,6 +143,7 @@ mod tests {
             node_port: Some(30080),
             affinity: None,
             by_node: [].into(),
+            external: [].into(),
             serving: Vec::new(),
             backends: backends.iter().map(backend).collect(),
         }

@@ -82,7 +82,7 @@ impl NodeAgent {
         let to = SocketAddr::from(([127, 0, 0, 1], port));
         let network = &self.machine.network;
         let connected = match object::bool_at(pod, "/spec/hostNetwork") {
-            true => network.connect(to).await,
+            true => network.connect(object::str_at(pod, "/spec/nodeName"), to).await,
             false => network.connect_from(object::uid(pod), to).await,
         };
         let failed = |error| format!("failed to connect to localhost:{port} inside namespace: {error}");

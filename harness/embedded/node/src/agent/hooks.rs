@@ -1,7 +1,6 @@
 //! Runs lifecycle hooks, and connects from the node to pods for hooks and probes.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -9,36 +8,35 @@ use embedded_apimachinery::object;
 use serde_json::Value;
 use tokio::net::TcpStream;
 
-use super::context::Machine;
-use super::network::PodNetwork;
+use super::context::Node;
 use super::worker::Worker;
 use crate::probe::{self, Dialer, Outcome, ProbeTarget};
 
 /// Opens connections from the node to its pods.
-pub struct NodeDialer(pub Arc<dyn PodNetwork>);
+pub struct NodeDialer<'a>(pub &'a Node);
 
 #[async_trait]
-impl Dialer for NodeDialer {
+impl Dialer for NodeDialer<'_> {
     async fn connect(&self, to: SocketAddr) -> std::io::Result<TcpStream> {
-        self.0.connect(to).await
+        self.0.machine.network.connect(&self.0.name, to).await
     }
 }
 
 /// Runs a hook's handler, and returns its failure message as the error. There is no timeout, so the caller must apply
 /// one.
-pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Result<(), String> {
+pub async fn run(node: &Node, handler: &Value, target: &ProbeTarget) -> Result<(), String> {
     if let Some(seconds) = object::int_at(handler, "/sleep/seconds") {
         tokio::time::sleep(Duration::from_secs(u64::try_from(seconds).unwrap_or(0))).await;
         return Ok(());
     }
-    let dialer = NodeDialer(machine.network.clone());
+    let dialer = NodeDialer(node);
     if let Some(action) = handler.get("httpGet") {
         return probe::call_hook(action, target, &dialer).await;
     }
     if handler.get("exec").is_none() {
         return Err("invalid handler".to_owned());
     }
-    match probe::check(handler, target, &dialer, machine.runtime.as_ref()).await {
+    match probe::check(handler, target, &dialer, node.machine.runtime.as_ref()).await {
         Outcome::Success | Outcome::Warning(_) => Ok(()),
         Outcome::Failure(why) | Outcome::Errored(why) => Err(why),
     }
@@ -51,9 +49,9 @@ pub async fn post_start(worker: &mut Worker, index: usize, container: &Value, ta
     worker.slots[index].is_in_post_start = handler.is_some();
     let Some(handler) = handler else { return true };
     worker.publish();
-    let machine = worker.node.machine.clone();
+    let node = worker.node.clone();
     let name = worker.slots[index].name.clone();
-    let mut hook = Box::pin(run(&machine, handler, target));
+    let mut hook = Box::pin(run(&node, handler, target));
     let result = loop {
         tokio::select! {
             result = &mut hook => break result,

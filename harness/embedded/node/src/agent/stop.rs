@@ -172,7 +172,7 @@ impl Worker {
             if let Some(container) = slot::container(&pod, &name)
                 && let Some(handler) = container.pointer("/lifecycle/preStop")
                 && let Some(address) = address
-                && let Err(why) = hooks::run(&node.machine, handler, &ProbeTarget::new(address, id, container)).await
+                && let Err(why) = hooks::run(&node, handler, &ProbeTarget::new(address, id, container)).await
             {
                 node.event("Warning", &pod, &name, "FailedPreStopHook", format!("PreStopHook failed: {why}"));
             }

@@ -222,7 +222,7 @@ impl Worker {
     async fn attach(&self, uid: &str) -> Result<Attachment, String> {
         let network = &self.node.machine.network;
         if object::bool_at(&self.pod, "/spec/hostNetwork") {
-            return Ok(Attachment { netns: network.host_namespace(), address: self.node.address });
+            return Ok(Attachment { netns: network.host_namespace(&self.node.name)?, address: self.node.address });
         }
         network.attach(uid, &self.node.name).await
     }
@@ -402,7 +402,7 @@ impl Worker {
         tracing::debug!("probing container {name} of pod {}", object::name(&self.pod));
         let probing = tokio::spawn(async move {
             let (sender, mut reports) = tokio::sync::mpsc::unbounded_channel();
-            let dialer = hooks::NodeDialer(machine.network.clone());
+            let dialer = hooks::NodeDialer(&node);
             let forward = async {
                 while let Some(report) = reports.recv().await {
                     let _ = outbox.send(Message::Probed { container: name.clone(), id: id.clone(), report });

@@ -157,8 +157,8 @@ impl PodNetwork for FakeNetwork {
         Ok(Attachment { netns: PathBuf::from("/netns").join(pod_uid), address: IpAddr::from(POD_ADDRESS) })
     }
 
-    fn host_namespace(&self) -> PathBuf {
-        "/netns/cluster".into()
+    fn host_namespace(&self, node: &str) -> Result<PathBuf, String> {
+        Ok(Path::new("/netns").join(node))
     }
 
     async fn detach(&self, pod_uid: &str) -> Result<(), String> {
@@ -166,7 +166,7 @@ impl PodNetwork for FakeNetwork {
         Ok(())
     }
 
-    async fn connect(&self, to: SocketAddr) -> std::io::Result<TcpStream> {
+    async fn connect(&self, _: &str, to: SocketAddr) -> std::io::Result<TcpStream> {
         TcpStream::connect(to).await
     }
 

@@ -38,7 +38,7 @@ async fn pods_on_the_hosts_network_have_their_nodes_address_and_name() {
     let pod = node.pod(object::pod_is_ready).await;
     assert_eq!(object::str_at(&pod, "/status/podIP"), address(NODE_ADDRESS));
     let config = &node.runtime.configs()[0];
-    assert_eq!((config.netns.to_str(), config.hostname.as_str()), (Some("/netns/cluster"), fakes::NODE));
+    assert_eq!((config.netns.to_str(), config.hostname.as_str()), (Some("/netns/node-1"), fakes::NODE));
     assert!(node.network.attached.lock().is_empty());
 }
 

@@ -71,7 +71,7 @@ async fn pods_reach_each_other_and_see_the_true_source() {
         greet(&pod, "hello").await;
         assert_eq!(ask(&cluster, "client", (pod.address, 53)).await, Ok(format!("hello {}", client.address)));
         // A probe comes from the pod's own node.
-        let mut probe = cluster.network.connect((pod.address, 53).into()).await.unwrap();
+        let mut probe = cluster.probe((pod.address, 53).into()).await.unwrap();
         let mut reply = String::new();
         probe.read_to_string(&mut reply).await.unwrap();
         assert_eq!(reply, format!("hello {}", node(on).address()));

@@ -1,12 +1,13 @@
 //! A test network of two nodes, which reads its objects from an in-memory store instead of an API server.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, NODES, PODS, SERVICES};
 use embedded_apimachinery::{GroupResource, Store};
 use embedded_network::{ClusterNetwork, Delays, NodeIndex, PodAttachment};
 use serde_json::{Value, json};
+use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
 /// A cluster of two nodes with everything of the network running.
@@ -88,6 +89,17 @@ impl Cluster {
             ],
         });
         self.make(&ENDPOINT_SLICES, "ns", slice);
+    }
+
+    /// Connects from a node, as its kubelet and its pods with `hostNetwork` do.
+    pub async fn connect_from_node(&self, node: NodeIndex, to: SocketAddr) -> embedded_network::Result<TcpStream> {
+        self.network.node(&format!("node-{}", node.get()))?.1.connect(to).await
+    }
+
+    /// Connects to a pod from its own node.
+    pub async fn probe(&self, to: SocketAddr) -> embedded_network::Result<TcpStream> {
+        let IpAddr::V4(address) = to.ip() else { panic!("{to} is no pod") };
+        self.connect_from_node(NodeIndex::from_pod_address(address).unwrap(), to).await
     }
 
     pub fn set_endpoints(&self, name: &str, endpoints: &[Ipv4Addr]) {

@@ -48,7 +48,7 @@ async fn a_partition_affects_only_the_named_parties_until_it_is_healed() {
     for target in [&a, &b] {
         assert_eq!(tcp(&client, at(target, 80), SOON).await, ProbeResult::Open);
         // Connect from the node, as the kubelet's probes do.
-        assert!(cluster.network.connect(at(target, 80)).await.is_ok());
+        assert!(cluster.probe(at(target, 80)).await.is_ok());
     }
     let counters = cluster.network.counters("one").await.unwrap();
     assert!(counters.dropped >= 3 && counters.seen == counters.dropped, "{counters:?}");
@@ -125,15 +125,15 @@ async fn nodes_are_partitioned_with_their_pods_and_only_then_with_probes() {
     assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&client, at(&a), SOON).await, ProbeResult::Open);
     for pod in [&a, &b] {
-        assert!(cluster.network.connect(at(pod)).await.is_ok(), "the node's own probes are dropped");
+        assert!(cluster.probe(at(pod)).await.is_ok(), "the node's own probes are dropped");
     }
     cluster.network.restore("nodes").await.unwrap();
     // 0.0.0.0/0 does not include nodes.
     cluster.network.disturb("all", partition(pod("b"), Party::address("0.0.0.0/0"))).await.unwrap();
     assert_eq!(tcp(&a, at(&b), NEVER).await, ProbeResult::Timeout);
-    assert!(cluster.network.connect(at(&b)).await.is_ok());
+    assert!(cluster.probe(at(&b)).await.is_ok());
     cluster.network.disturb("all", partition(pod("b"), Party::node("node-2"))).await.unwrap();
-    assert!(tokio::time::timeout(NEVER, cluster.network.connect(at(&b))).await.is_err(), "its node was named");
+    assert!(tokio::time::timeout(NEVER, cluster.probe(at(&b))).await.is_err(), "its node was named");
     cluster.stop().await;
 }
 

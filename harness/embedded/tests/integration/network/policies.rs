@@ -223,7 +223,7 @@ async fn a_policy_change_interrupts_established_connections() {
     cluster.settled("b").await;
     assert!(!established.works(DENIED).await);
     // The node still reaches both.
-    assert!(cluster.network.connect((server.address, 80).into()).await.is_ok());
+    assert!(cluster.probe((server.address, 80).into()).await.is_ok());
     cluster.stop().await;
 }
 

@@ -8,6 +8,7 @@ use embedded_apimachinery::resource::{ENDPOINT_SLICES, PODS, SERVICES};
 use embedded_network::PodAttachment;
 use embedded_network::netns::NetNs;
 use serde_json::json;
+use tokio::io::AsyncReadExt;
 use tokio::net::UdpSocket;
 use tokio::time::timeout;
 
@@ -105,11 +106,53 @@ async fn a_host_port_leads_to_the_pod_of_its_node() {
     cluster.stop().await;
 }
 
+/// What the server at `to` tells a client on a node; `None` if it does not answer within `patience`.
+async fn ask_from_node(cluster: &Cluster, index: u8, to: impl Into<SocketAddr>, patience: Duration) -> Option<String> {
+    let mut stream = timeout(patience, cluster.connect_from_node(node(index), to.into())).await.ok()?.ok()?;
+    let mut reply = String::new();
+    stream.read_to_string(&mut reply).await.ok()?;
+    Some(reply)
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn each_node_has_its_own_ports_and_its_own_view_of_a_local_service() {
+    let (cluster, [_, near, _]) = cluster_with_servers().await;
+    for index in [1, 2] {
+        let (_, namespace) = cluster.network.node(&format!("node-{index}")).unwrap();
+        greet(&PodAttachment { netns: namespace.path().to_owned(), address: node(index).address() }, "host").await;
+    }
+    assert_eq!(ask_from_node(&cluster, 1, (node(2).address(), 53), DEADLINE).await.unwrap(), "host 10.200.0.1");
+    cluster.make(
+        &PODS,
+        "ns",
+        json!({"metadata": {"name": "agent"}, "spec": {"hostNetwork": true, "nodeName": "node-2"}}),
+    );
+    cluster.serve("web", WEB, &[]);
+    cluster.store.edit(&SERVICES, "ns", "web", |service| {
+        for policy in ["internalTrafficPolicy", "externalTrafficPolicy"] {
+            service["spec"][policy] = json!("Local");
+        }
+    });
+    let endpoints = json!([{"addresses": [near.address], "nodeName": "node-1"}]);
+    cluster.store.edit(&ENDPOINT_SLICES, "ns", "web", |slice| slice["endpoints"] = endpoints.clone());
+    eventually(&cluster, (WEB, 80).into(), Result::is_ok).await;
+    let port_of = |index: u8| (node(index).address(), 30080);
+    let own_port = async { while ask_from_node(&cluster, 2, port_of(2), DEADLINE).await.is_none() {} };
+    timeout(DEADLINE, own_port).await.expect("a node does not reach every endpoint through its own port");
+    assert_eq!(ask_from_node(&cluster, 2, port_of(1), DEADLINE).await.unwrap(), "near 10.200.0.2");
+    assert_eq!(ask_from_node(&cluster, 1, (WEB, 80), DEADLINE).await.unwrap(), "near 10.200.0.1");
+    let moment = Duration::from_millis(200);
+    assert_eq!(ask_from_node(&cluster, 1, port_of(2), moment).await, None);
+    assert_eq!(ask_from_node(&cluster, 2, (WEB, 80), moment).await, None);
+    cluster.stop().await;
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_udp_flow_leaves_an_endpoint_that_is_gone,
         a_local_service_leads_to_the_endpoints_of_the_clients_node,
         session_affinity_holds_until_its_timeout,
         a_host_port_leads_to_the_pod_of_its_node,
+        each_node_has_its_own_ports_and_its_own_view_of_a_local_service,
     ]
 }
