@@ -337,8 +337,9 @@ impl ClusterNetwork {
             met_delays: self.met_delays(),
         };
         let host_ports = host_ports::run(store.clone(), self, shutdown.clone());
+        let health = services::health::run(store.clone(), self, shutdown.clone());
         let policies = policies::run(store, network, delays, shutdown);
-        let (served, served_nodes, ..) = tokio::join!(dns, node_dns, outside, services, host_ports, policies);
+        let (served, served_nodes, ..) = tokio::join!(dns, node_dns, outside, services, health, host_ports, policies);
         served.and(served_nodes)
     }
 

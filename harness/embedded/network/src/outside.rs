@@ -77,17 +77,27 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
 
 /// Answers an HTTP request with the host's name. The metadata service returns 404 for every path except `/`, so clients
 /// find no cloud credentials there.
-async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
+async fn answer(stream: TcpStream, name: &'static str) -> io::Result<()> {
+    let is_metadata = stream.local_addr()?.ip() == METADATA;
+    let status =
+        |request: &[u8]| if is_metadata && !request.starts_with(b"GET / ") { "404 Not Found" } else { "200 OK" };
+    respond(stream, |request| (status(request), name.to_owned())).await
+}
+
+/// Reads the head of one HTTP request, and sends the status and the line that `reply` gives for it.
+pub(crate) async fn respond(
+    mut stream: TcpStream,
+    reply: impl FnOnce(&[u8]) -> (&'static str, String),
+) -> io::Result<()> {
     let mut request = Vec::new();
     while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < MAX_REQUEST {
         if stream.read_buf(&mut request).await? == 0 {
             return Ok(());
         }
     }
-    let is_missing = stream.local_addr()?.ip() == METADATA && !request.starts_with(b"GET / ");
-    let status = if is_missing { "404 Not Found" } else { "200 OK" };
+    let (status, line) = reply(&request);
     let head = format!("HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nConnection: close");
-    let text = format!("{head}\r\nContent-Length: {}\r\n\r\n{name}\n", name.len() + 1);
+    let text = format!("{head}\r\nContent-Length: {}\r\n\r\n{line}\n", line.len() + 1);
     stream.write_all(text.as_bytes()).await?;
     stream.shutdown().await
 }

@@ -17,12 +17,17 @@ const AFFINITY_TIMEOUT: i64 = 10_800;
 /// The label of EndpointSlices that names their Service.
 const SERVICE_NAME: &str = "kubernetes.io/service-name";
 
+/// kube-proxy leaves alone a Service with the first label, and an EndpointSlice with the second.
+const OTHER_PROXY: &str = "service.kubernetes.io/service-proxy-name";
+const HEADLESS: &str = "service.kubernetes.io/headless";
+
 /// One port of a Service, with the endpoints that it forwards to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frontend {
     /// `namespace/service:port`, for the rule's comment.
     pub name: String,
     pub cluster_ips: Vec<Ipv4Addr>,
+    pub external_ips: Vec<Ipv4Addr>,
     /// `tcp`, `udp` or `sctp`.
     pub protocol: &'static str,
     pub port: u16,
@@ -33,24 +38,32 @@ pub struct Frontend {
     pub backends: Vec<SocketAddrV4>,
     /// The nodes that, with their pods, get other endpoints at the cluster address. With none, packets are dropped.
     pub by_node: BTreeMap<NodeIndex, Vec<SocketAddrV4>>,
-    /// With `externalTrafficPolicy: Local`, the endpoints at each node's port, for other nodes.
+    /// With `externalTrafficPolicy: Local`, the endpoints at each node's port, for other nodes and their pods.
     pub external: BTreeMap<NodeIndex, Vec<SocketAddrV4>>,
     /// The endpoints that keep their UDP flows.
     pub serving: Vec<SocketAddrV4>,
+}
+
+impl Frontend {
+    /// The addresses at which `port` leads to the Service.
+    pub fn addresses(&self) -> impl Iterator<Item = &Ipv4Addr> {
+        self.cluster_ips.iter().chain(&self.external_ips)
+    }
 }
 
 /// The frontends of all Services that have a cluster address, in the order of the Services.
 pub fn compile(services: &[Object], slices: &[Object], nodes: &[Object]) -> Vec<Frontend> {
     let nodes: Vec<Node<'_>> = nodes.iter().filter_map(|node| Node::new(node)).collect();
     let mut by_service: HashMap<(&str, &str), Vec<&Value>> = HashMap::new();
-    for slice in slices.iter().filter(|slice| is_ipv4(slice)) {
+    for slice in slices.iter().filter(|slice| is_ipv4(slice) && object::label(slice, HEADLESS).is_none()) {
         let service = object::label(slice, SERVICE_NAME).unwrap_or_default();
         by_service.entry((object::namespace(slice), service)).or_default().push(slice);
     }
-    let frontends = services.iter().flat_map(|service| {
-        let slices = by_service.get(&(object::namespace(service), object::name(service)));
-        service_frontends(service, slices.map_or(&[], Vec::as_slice), &nodes)
-    });
+    let frontends =
+        services.iter().filter(|service| object::label(service, OTHER_PROXY).is_none()).flat_map(|service| {
+            let slices = by_service.get(&(object::namespace(service), object::name(service)));
+            service_frontends(service, slices.map_or(&[], Vec::as_slice), &nodes)
+        });
     frontends.collect()
 }
 
@@ -63,6 +76,10 @@ fn service_frontends(service: &Value, slices: &[&Value], nodes: &[Node<'_>]) -> 
         Some(Frontend {
             name: format!("{}/{}:{number}", object::namespace(service), object::name(service)),
             cluster_ips: cluster_ips.clone(),
+            external_ips: list_at(service, "/spec/externalIPs")
+                .iter()
+                .filter_map(|ip| ip.as_str()?.parse().ok())
+                .collect(),
             protocol: protocol(port)?,
             port: number,
             node_port: number_at(port, "/nodePort").filter(|port| *port != 0),
@@ -97,7 +114,7 @@ pub(super) fn udp_targets(frontends: &[Frontend], nodes: &[Object]) -> Targets {
         nodes.iter().filter_map(|node| Some(Node::new(node)?.index.address())).chain([ROUTER]).collect();
     let mut targets = Targets::new();
     for frontend in frontends.iter().filter(|frontend| frontend.protocol == "udp") {
-        let cluster = frontend.cluster_ips.iter().map(|address| SocketAddrV4::new(*address, frontend.port));
+        let cluster = frontend.addresses().map(|address| SocketAddrV4::new(*address, frontend.port));
         let node_ports = nodes.iter().filter_map(|address| Some(SocketAddrV4::new(*address, frontend.node_port?)));
         targets.extend(cluster.chain(node_ports).map(|asked| (asked, frontend.serving.iter().copied().collect())));
     }
@@ -218,6 +235,16 @@ mod tests {
             service(json!({"type": "ExternalName", "externalName": "example.org", "ports": [{"port": 80}]})),
         ];
         assert_eq!(compile(&services, &[], &[]), []);
+    }
+
+    #[test]
+    fn a_service_has_its_external_addresses_unless_another_proxy_serves_it() {
+        let own = service(json!({"clusterIP": "10.96.0.20", "externalIPs": ["203.0.113.7"], "ports": [{"port": 80}]}));
+        let mut foreign = Value::clone(&own);
+        foreign["metadata"]["labels"][OTHER_PROXY] = "mesh".into();
+        let frontends = compile(&[own, foreign.into()], &[], &[]);
+        let addresses: Vec<String> = frontends.iter().flat_map(Frontend::addresses).map(ToString::to_string).collect();
+        assert_eq!(addresses, ["10.96.0.20", "203.0.113.7"]);
     }
 
     /// The last number of each endpoint's address, for the nodes that get endpoints of their own. The nodes `n1` and

@@ -3,6 +3,7 @@
 //!
 //! - [`frontends`], [`endpoints`]: the backends of each Service port (pure)
 //! - [`nft`]: the nftables table for these ports and backends (pure)
+//! - `health`: the ports at which nodes answer the health checks of load balancers
 //! - [`late`]: updates that took too long
 //!
 //! These rules apply only to new connections: an established one keeps its endpoint, as with kube-proxy. A UDP flow
@@ -10,6 +11,7 @@
 
 pub mod endpoints;
 pub mod frontends;
+pub(crate) mod health;
 pub mod late;
 pub mod nft;
 

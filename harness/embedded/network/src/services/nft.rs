@@ -29,7 +29,7 @@ pub fn table(frontends: &[Frontend]) -> Table {
     let open: Vec<(&Frontend, String)> =
         open.map(|frontend| (frontend, format!("goto {}", add_chain(&mut table, frontend)))).collect();
     let cluster_ports = open.iter().flat_map(|(f, verdict)| {
-        f.cluster_ips.iter().map(move |ip| (format!("{ip} . {} . {}", f.protocol, f.port), verdict.clone()))
+        f.addresses().map(move |ip| (format!("{ip} . {} . {}", f.protocol, f.port), verdict.clone()))
     });
     table.map("cluster-ports", "ipv4_addr . inet_proto . inet_service : verdict", cluster_ports);
     let node_ports =
@@ -57,8 +57,8 @@ fn add_chain(table: &mut Table, frontend: &Frontend) -> String {
         (format!("ip saddr {{ {}, {} }} ip daddr {SERVICE_CIDR}", node.address(), node.pod_cidr()), backends)
     });
     let external = frontend.external.iter();
-    let external =
-        external.map(|(node, backends)| (format!("ip saddr != {POD_CIDR} ip daddr {}", node.address()), backends));
+    let external = external
+        .map(|(node, backends)| (format!("ip saddr != {} ip daddr {}", node.pod_cidr(), node.address()), backends));
     for (clients, backends) in internal.chain(external) {
         rules.extend(choice(table, &name, frontend, backends).iter().map(|rule| format!("{clients} {rule}")));
     }
@@ -138,6 +138,7 @@ mod tests {
         Frontend {
             name: "ns/web:80".into(),
             cluster_ips: vec![Ipv4Addr::new(10, 96, 0, 20)],
+            external_ips: Vec::new(),
             protocol: "tcp",
             port: 80,
             node_port: Some(30080),

@@ -8,7 +8,7 @@ use embedded_apimachinery::resource::{ENDPOINT_SLICES, PODS, SERVICES};
 use embedded_network::PodAttachment;
 use embedded_network::netns::NetNs;
 use serde_json::json;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UdpSocket;
 use tokio::time::timeout;
 
@@ -147,12 +147,37 @@ async fn each_node_has_its_own_ports_and_its_own_view_of_a_local_service() {
     cluster.stop().await;
 }
 
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_tells_a_load_balancer_whether_it_has_an_endpoint() {
+    let (cluster, [_, near, _]) = cluster_with_servers().await;
+    cluster.serve("web", WEB, &[]);
+    let endpoints = json!([{"addresses": [near.address], "nodeName": "node-1"}]);
+    cluster.store.edit(&ENDPOINT_SLICES, "ns", "web", |slice| slice["endpoints"] = endpoints.clone());
+    cluster.store.edit(&SERVICES, "ns", "web", |service| service["spec"]["healthCheckNodePort"] = json!(31000));
+    for (index, status) in [(1, "HTTP/1.1 200"), (2, "HTTP/1.1 503")] {
+        let connected = async {
+            loop {
+                if let Ok(stream) = cluster.network.connect((node(index).address(), 31000).into()).await {
+                    return stream;
+                }
+            }
+        };
+        let mut stream = timeout(DEADLINE, connected).await.expect("the port stays closed");
+        stream.write_all(b"GET /healthz HTTP/1.1\r\n\r\n").await.unwrap();
+        let mut reply = String::new();
+        stream.read_to_string(&mut reply).await.unwrap();
+        assert!(reply.starts_with(status), "{reply}");
+    }
+    cluster.stop().await;
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_udp_flow_leaves_an_endpoint_that_is_gone,
         a_local_service_leads_to_the_endpoints_of_the_clients_node,
         session_affinity_holds_until_its_timeout,
         a_host_port_leads_to_the_pod_of_its_node,
+        a_node_tells_a_load_balancer_whether_it_has_an_endpoint,
         each_node_has_its_own_ports_and_its_own_view_of_a_local_service,
     ]
 }
