@@ -189,7 +189,8 @@ impl Ready {
             let Some(result) = workload.result(ctx, &failed) else { continue };
             // A watch that was cut short cannot make a check pass.
             if !is_cut_short || result.outcome != Outcome::Passed {
-                let result = unless_crashed_with_generated(ctx, watched, result).await;
+                let has_failed_probe = failed.keys().any(|(_, pod)| pods.contains(pod));
+                let result = explain_crash(ctx, watched, result, has_failed_probe).await;
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
             }
         }
@@ -215,12 +216,13 @@ async fn check_members(planned: &InspectionContext, listed: &InspectionContext) 
     check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 
-/// Reassesses a failure if the program exited and uses a value that Gauntlet generated. Such a program may look ready
-/// before it rejects that value.
-async fn unless_crashed_with_generated(
+/// Reassesses a failure if the program has exited by itself: again and again, or with a value that Gauntlet generated.
+/// Such a program may look ready before each crash. If a probe has failed, the kubelet may have ended it.
+async fn explain_crash(
     ctx: &InspectionContext,
     workload: &WorkloadRef,
     result: CheckResult,
+    has_failed_probe: bool,
 ) -> CheckResult {
     let snapshot = ctx.view().snapshot();
     // Exit codes from 128 up mean that a signal killed the program.
@@ -230,13 +232,12 @@ async fn unless_crashed_with_generated(
     let Some(crash) = crash else { return result };
     let evidence = Evidence::of_problem(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
     let generated = ctx.generated_values(&crash, &snapshot, &evidence.symptoms);
-    if generated.is_empty() {
+    let is_looping = matches!(crash.cause, StartupCause::CrashLoop { restarts: 2.., .. }) && !has_failed_probe;
+    if generated.is_empty() && !is_looping {
         return result;
     }
-    unless_generated(
-        CheckResult { finding: not_started(crash, &evidence, StartupDelays::default()), ..result },
-        generated,
-    )
+    let result = CheckResult { finding: not_started(crash, &evidence, StartupDelays::default()), ..result };
+    if generated.is_empty() { result } else { unless_generated(result, generated) }
 }
 
 /// Records that the manifests were accepted and the workloads have started. This needs no test, because a scenario

@@ -290,6 +290,12 @@ fn a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it() {
     assert_says(&ended, 1, &["from 1.36 on"]);
 }
 
+fn a_program_that_looks_ready_between_its_crashes_is_said_to_crash() {
+    live_test::require_root();
+    let crashing = MUTE.replace("[sleep, 1d]", "[sh, -c, 'sleep 4; echo no licence; exit 1']");
+    assert_says(&ended(&Place::new(), &crashing, "deployment.ready"), 1, &["crashe", "exit code 1"]);
+}
+
 fn a_misspelt_official_image_gets_no_stub() {
     live_test::require_root();
     let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
@@ -403,6 +409,8 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment,
         a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it,
+        #[slow]
+        a_program_that_looks_ready_between_its_crashes_is_said_to_crash,
         objects_without_a_namespace_get_the_given_one,
         #[slow]
         a_chart_is_rendered_with_the_values_that_are_given,
