@@ -49,7 +49,7 @@ pub mod kubectl;
 pub mod limit_range;
 pub mod namespace_ownership;
 pub mod namespaces;
-mod newer_kind;
+pub mod newer_kind;
 pub mod node_agent;
 pub mod node_loss;
 pub mod nodes;

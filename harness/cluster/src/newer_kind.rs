@@ -1,6 +1,7 @@
 //! A built-in kind that a cluster lacks because its Kubernetes is too old.
 
 use crate::Kubernetes;
+use gauntlet_core::Error;
 use gauntlet_core::manifests::built_in_kinds;
 use serde_json::Value;
 use std::fmt;
@@ -20,6 +21,19 @@ impl NewerKind {
     pub fn is_lost_by_fallback(&self) -> bool {
         Kubernetes::has_fallen_back() && self.first_minor > Kubernetes::PACKAGED.minor()
     }
+}
+
+/// # Errors
+/// One of the objects needs a newer Kubernetes than the one to which the default has fallen back.
+pub fn check_deployable(objects: &[Value]) -> Result<(), Error> {
+    for object in objects {
+        if let Some(newer) = NewerKind::of(object).filter(NewerKind::is_lost_by_fallback) {
+            let kind = object["kind"].as_str().unwrap_or_default();
+            let error = Error::harness(format!("Kubernetes {} cannot deploy a {kind}: {newer}", Kubernetes::PACKAGED));
+            return Err(error.hint(format!("`--kubernetes {}` says how to get that version", Kubernetes::NEWEST)));
+        }
+    }
+    Ok(())
 }
 
 impl fmt::Display for NewerKind {

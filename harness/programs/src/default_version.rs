@@ -26,7 +26,8 @@ impl Kubernetes {
     pub fn announce_fallback() {
         static ANNOUNCED: Once = Once::new();
         if let Some(Some(why)) = OBSTACLE.get() {
-            let (packaged, newest) = (Self::PACKAGED, Self::NEWEST);
+            let packaged = Self::PACKAGED;
+            let newest = Self::NEWEST;
             ANNOUNCED.call_once(|| notice(format!("using Kubernetes {packaged}, since {newest} cannot be had: {why}")));
         }
     }

@@ -7,7 +7,8 @@ use serde_json::json;
 
 pub fn version() -> ExitCode {
     let version = env!("CARGO_PKG_VERSION");
-    let (kubernetes, packaged) = (Kubernetes::NEWEST.to_string(), Kubernetes::PACKAGED);
+    let kubernetes = Kubernetes::NEWEST.to_string();
+    let packaged = Kubernetes::PACKAGED;
     print_line(format!(
         "gauntlet {version}\ndefault Kubernetes version: {kubernetes}, or {packaged} without downloads"
     ));

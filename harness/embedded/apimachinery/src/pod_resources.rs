@@ -1,4 +1,4 @@
-//! Computes a pod's total resource limits, as the kubelet does.
+//! Computes a pod's total resource limits and requests, as the kubelet does.
 //!
 //! Ordinary init containers run one at a time, before the other containers, so only the largest of them counts. A
 //! sidecar keeps running, so its limit is added to that of every container that starts after it. See
@@ -12,19 +12,28 @@ use crate::quantity::Quantity;
 /// Returns the pod's effective limit for a resource, including `spec.overhead`. Containers without a limit are ignored,
 /// so the result is `None` only if neither the pod nor any container has one.
 pub fn limit(pod: &Value, resource: &str) -> Option<Quantity> {
-    let limit_of = |holder: &Value| Quantity::from_json(&holder["resources"]["limits"][resource]);
+    total(pod, "limits", resource)
+}
+
+/// As [`limit`], for requests.
+pub fn request(pod: &Value, resource: &str) -> Option<Quantity> {
+    total(pod, "requests", resource)
+}
+
+fn total(pod: &Value, kind: &str, resource: &str) -> Option<Quantity> {
+    let amount_of = |holder: &Value| Quantity::from_json(&holder["resources"][kind][resource]);
     let mut sidecars = None;
     let mut init_peak = None;
     for container in list_at(pod, "/spec/initContainers") {
-        let peak = sum(sidecars, limit_of(container));
+        let peak = sum(sidecars, amount_of(container));
         init_peak = larger(init_peak, peak);
         if str_at(container, "/restartPolicy") == "Always" {
             sidecars = peak;
         }
     }
-    let running = list_at(pod, "/spec/containers").iter().map(limit_of).fold(sidecars, sum);
-    let limit = limit_of(&pod["spec"]).or(larger(running, init_peak))?;
-    sum(Some(limit), Quantity::from_json(&pod["spec"]["overhead"][resource]))
+    let running = list_at(pod, "/spec/containers").iter().map(amount_of).fold(sidecars, sum);
+    let amount = amount_of(&pod["spec"]).or(larger(running, init_peak))?;
+    sum(Some(amount), Quantity::from_json(&pod["spec"]["overhead"][resource]))
 }
 
 fn sum(one: Option<Quantity>, other: Option<Quantity>) -> Option<Quantity> {

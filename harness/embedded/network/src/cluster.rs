@@ -32,6 +32,7 @@ use crate::faults::Faults;
 use crate::ipam::Pool;
 use crate::netlink::{LOOPBACK, RouteSocket, VethEnd};
 use crate::netns::NetNs;
+use crate::nodes::NodeNamespaces;
 use crate::policies::rules::Rules;
 use crate::policies::{self, Coverage};
 use crate::services::late::LateUpdates;
@@ -69,6 +70,7 @@ struct Shared {
     namespace: NetNs,
     socket: Mutex<RouteSocket>,
     state: Mutex<State>,
+    nodes: NodeNamespaces,
     coverage: Coverage,
     faults: Faults,
     met: MetDelays,
@@ -82,8 +84,6 @@ struct Shared {
 #[derive(Default)]
 struct State {
     pools: HashMap<NodeIndex, Pool>,
-    /// Nodes by name.
-    nodes: HashMap<String, (NodeIndex, NetNs)>,
     /// Pods by uid.
     pods: HashMap<String, (PodAttachment, NetNs)>,
 }
@@ -103,6 +103,7 @@ impl ClusterNetwork {
                 namespace,
                 socket: Mutex::new(socket),
                 state: Mutex::default(),
+                nodes: NodeNamespaces::default(),
                 coverage: Coverage::default(),
                 faults: Faults::default(),
                 met: MetDelays::default(),
@@ -140,14 +141,13 @@ impl ClusterNetwork {
         self.faults().add_node(name, node).await;
         let shared = self.shared.clone();
         let namespace = blocking(move || shared.add_namespace(node.address(), NODE_SYSCTLS)).await?;
-        self.shared.state.lock().nodes.insert(name.to_owned(), (node, namespace));
+        self.shared.nodes.add(name, node, namespace);
         Ok(())
     }
 
     /// The index of a node, and the namespace in which its kubelet and its pods with `hostNetwork` run.
     pub fn node(&self, name: &str) -> Result<(NodeIndex, NetNs)> {
-        let node = self.shared.state.lock().nodes.get(name).cloned();
-        node.ok_or(std::io::ErrorKind::NotFound).map_err(std::io::Error::from).doing(|| format!("find node {name}"))
+        self.shared.nodes.get(name)
     }
 
     /// Creates the namespace of the pod with the uid `pod`, and gives it an unused address of its node. If the pod is
@@ -336,8 +336,8 @@ impl ClusterNetwork {
             faults: self.faults(),
             met_delays: self.met_delays(),
         };
-        let host_ports = host_ports::run(store.clone(), self, shutdown.clone());
-        let health = services::health::run(store.clone(), self, shutdown.clone());
+        let host_ports = host_ports::run(store.clone(), self.namespace(), &self.shared.nodes, shutdown.clone());
+        let health = services::health::run(store.clone(), &self.shared.nodes, shutdown.clone());
         let policies = policies::run(store, network, delays, shutdown);
         let (served, served_nodes, ..) = tokio::join!(dns, node_dns, outside, services, health, host_ports, policies);
         served.and(served_nodes)
@@ -347,7 +347,8 @@ impl ClusterNetwork {
     ///
     /// Interfaces, routes and rules are removed with the namespaces, once no process is left in them.
     pub async fn destroy(self) -> Vec<Error> {
-        *self.shared.state.lock() = State::default();
+        self.shared.state.lock().pods.clear();
+        self.shared.nodes.clear();
         let directory = self.shared.directory.clone();
         blocking(move || Ok(crate::sweep::sweep(&directory))).await.unwrap_or_else(|error| vec![error])
     }

@@ -54,7 +54,8 @@ fn end_stale(targets: &Targets) -> Result<()> {
 
 /// The tuple that identifies the flow, if the flow is stale.
 fn stale<'a>(flow: &'a [ConntrackAttribute], targets: &Targets) -> Option<&'a [Tuple]> {
-    let (mut original, mut reply) = (None, None);
+    let mut original = None;
+    let mut reply = None;
     for attribute in flow {
         match attribute {
             ConntrackAttribute::CtaTupleOrig(tuple) => original = Some(tuple.as_slice()),
@@ -69,7 +70,8 @@ fn stale<'a>(flow: &'a [ConntrackAttribute], targets: &Targets) -> Option<&'a [T
 
 /// The source and the destination of a tuple. `None` unless it is of UDP.
 fn udp_ends(tuple: &[Tuple]) -> Option<(SocketAddrV4, SocketAddrV4)> {
-    let (mut addresses, mut ports) = ([None; 2], [None; 2]);
+    let mut addresses = [None; 2];
+    let mut ports = [None; 2];
     for part in tuple {
         match part {
             Tuple::Ip(fields) => {

@@ -15,14 +15,14 @@ use embedded_apimachinery::{Change, Store};
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
-use crate::ClusterNetwork;
 use crate::address::{NodeIndex, ROUTER};
 use crate::conntrack::UdpFlows;
 use crate::error::Result;
 use crate::netns::NetNs;
 use crate::nft::LoadedTable;
 use crate::nft::table::Table;
-use crate::services::frontends::{number_at, protocol};
+use crate::nodes::NodeNamespaces;
+use crate::ports::{number_at, protocol};
 
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
@@ -74,9 +74,10 @@ impl Loaded {
 }
 
 /// Keeps the rules in sync with the pods and Services, until `shutdown`.
-pub(crate) async fn run(store: Arc<Store>, network: &ClusterNetwork, shutdown: CancellationToken) {
+pub(crate) async fn run(store: Arc<Store>, cluster: &NetNs, nodes: &NodeNamespaces, shutdown: CancellationToken) {
     let mut watcher = store.watch(&[PODS, SERVICES]);
-    let (mut of_cluster, mut of_nodes) = (Loaded::default(), BTreeMap::new());
+    let mut of_cluster = Loaded::default();
+    let mut of_nodes = BTreeMap::new();
     let mut retry = Duration::MAX;
     loop {
         tokio::select! {
@@ -86,7 +87,7 @@ pub(crate) async fn run(store: Arc<Store>, network: &ClusterNetwork, shutdown: C
         }
         watcher.drain();
         retry = Duration::MAX;
-        if let Err(error) = update(&store, network, &mut of_cluster, &mut of_nodes).await {
+        if let Err(error) = update(&store, cluster, nodes, &mut of_cluster, &mut of_nodes).await {
             tracing::error!(%error, "host ports are not up to date");
             retry = RETRY;
         }
@@ -103,21 +104,22 @@ fn matters(change: &Change) -> bool {
 
 async fn update(
     store: &Store,
-    network: &ClusterNetwork,
+    cluster: &NetNs,
+    nodes: &NodeNamespaces,
     of_cluster: &mut Loaded,
     of_nodes: &mut BTreeMap<String, Loaded>,
 ) -> Result<()> {
     let pods = store.list(&PODS, None);
     let all: Vec<Mapping> = pods.iter().flat_map(|pod| host_ports(pod)).collect();
     let public: Vec<Mapping> = all.iter().copied().filter(|mapping| !mapping.from.ip().is_loopback()).collect();
-    of_cluster.load(network.namespace(), &public).await?;
+    of_cluster.load(cluster, &public).await?;
     let ports: Vec<_> = store.list(&SERVICES, None).iter().flat_map(|service| node_ports(service)).collect();
     for name in pods.iter().filter_map(|pod| node_in_use(pod)) {
         of_nodes.entry(name.to_owned()).or_default();
     }
     for (name, loaded) in of_nodes {
         // A pod can name a node that does not exist.
-        let Ok((node, namespace)) = network.node(name) else { continue };
+        let Ok((node, namespace)) = nodes.get(name) else { continue };
         let to_service = |&(protocol, port): &(&'static str, u16)| {
             let [from, to] = [node.address(), ROUTER].map(|address| SocketAddrV4::new(address, port));
             Mapping { node, protocol, from, to }

@@ -10,7 +10,7 @@
 //!
 //! - [`address`]: the address plan; [`address_set`]: sets of addresses
 //! - [`ipam`]: which pod addresses are taken
-//! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it
+//! - [`cluster`]: the cluster's namespace, pods' attachment to it, sockets inside it; `nodes`: those of the nodes
 //! - [`services`]: Services and EndpointSlices compiled to nftables
 //! - `host_ports`: the ports of nodes that lead to pods; `conntrack`: ends UDP flows to endpoints that are gone
 //! - [`policies`]: NetworkPolicies compiled to nftables
@@ -40,8 +40,10 @@ mod netlink;
 mod netlink_socket;
 pub mod netns;
 pub mod nft;
+mod nodes;
 pub mod outside;
 pub mod policies;
+mod ports;
 pub mod services;
 pub mod sweep;
 

@@ -73,6 +73,7 @@ pub fn remark(objects: &[Value]) -> Option<Finding> {
         let mut found = BTreeSet::new();
         unhandled(pod(object), "pod", "", &mut found);
         for setting in found {
+            let setting = if setting == "resources" { "resources of a whole pod".to_owned() } else { setting };
             settings.entry(setting).or_default().push(name_of(object));
         }
     }

@@ -39,6 +39,7 @@ impl CommandLineProvider for Embedded {
             required_images.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }
+        gauntlet_cluster::newer_kind::check_deployable(&objects)?;
         if arguments.stubs {
             required_images.allow_own_commands(&objects);
         }

@@ -5,8 +5,8 @@ use std::net::SocketAddrV4;
 use embedded_apimachinery::object::{self, list_at, str_at};
 use serde_json::Value;
 
-use super::frontends::{number_at, protocol};
 use crate::address::NodeIndex;
+use crate::ports::{number_at, protocol};
 
 /// What the choice of endpoints needs to know about a node.
 pub(super) struct Node<'a> {

@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::endpoints::{Endpoints, Node};
 use crate::address::{NodeIndex, ROUTER};
 use crate::conntrack::Targets;
+use crate::ports::{number_at, protocol};
 
 /// How long session affinity lasts unless the Service says otherwise, in seconds.
 const AFFINITY_TIMEOUT: i64 = 10_800;
@@ -146,20 +147,6 @@ pub fn slices_of<'a>(service: &Value, slices: &'a [Object]) -> Vec<&'a Value> {
             && is_ipv4(slice)
     };
     slices.iter().map(AsRef::as_ref).filter(|slice| belongs(slice)).collect()
-}
-
-/// The protocol's name in nftables; `None` for an unknown one.
-pub(crate) fn protocol(port: &Value) -> Option<&'static str> {
-    match str_at(port, "/protocol") {
-        "TCP" | "" => Some("tcp"),
-        "UDP" => Some("udp"),
-        "SCTP" => Some("sctp"),
-        _ => None,
-    }
-}
-
-pub(crate) fn number_at(port: &Value, pointer: &str) -> Option<u16> {
-    int_at(port, pointer).and_then(|number| u16::try_from(number).ok())
 }
 
 #[cfg(test)]

@@ -78,10 +78,12 @@ fn choice(table: &mut Table, prefix: &str, frontend: &Frontend, backends: &[Sock
     let Some(seconds) = frontend.affinity else {
         let targets =
             backends.iter().enumerate().map(|(n, backend)| format!("{n} : {} . {}", backend.ip(), backend.port()));
-        let (count, targets) = (backends.len(), targets.collect::<Vec<String>>().join(", "));
+        let count = backends.len();
+        let targets = targets.collect::<Vec<String>>().join(", ");
         return vec![format!("meta l4proto {protocol} dnat ip to numgen random mod {count} map {{ {targets} }}")];
     };
-    let (mut returning, mut new) = (Vec::new(), Vec::new());
+    let mut returning = Vec::new();
+    let mut new = Vec::new();
     for (n, backend) in backends.iter().enumerate() {
         let clients = format!("{prefix}-clients-{}-{}", backend.ip(), backend.port());
         table.set(clients.clone(), "ipv4_addr\n\t\tflags dynamic,timeout", []);

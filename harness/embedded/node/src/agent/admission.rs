@@ -1,6 +1,7 @@
 //! Decides whether the node runs a pod that was bound to it, as a kubelet with default settings does.
 
-use embedded_apimachinery::{Object, object};
+use embedded_apimachinery::quantity::Quantity;
+use embedded_apimachinery::{Object, object, pod_resources};
 use serde_json::Value;
 
 /// The sysctls that a kubelet allows without `--allowed-unsafe-sysctls` (pkg/kubelet/sysctl).
@@ -41,6 +42,34 @@ pub fn rejection(pod: &Value, others: impl FnOnce() -> Vec<Object>) -> Option<(&
     None
 }
 
+/// As [`rejection`], for what the scheduler would have checked. It applies to a pod that has named its node itself.
+pub fn misfit(pod: &Value, node: &Value, others: impl FnOnce() -> Vec<Object>) -> Option<(&'static str, String)> {
+    if is_admitted(pod) || object::condition(pod, "PodScheduled").is_some() {
+        return None;
+    }
+    let labels = object::labels(node);
+    if object::string_map(pod.pointer("/spec/nodeSelector")).iter().any(|(key, value)| labels.get(key) != Some(value)) {
+        let why = "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector";
+        return Some(("NodeAffinity", why.to_owned()));
+    }
+    let mut neighbours = others();
+    neighbours.retain(|other| runs_beside(other, pod));
+    [("cpu", "OutOfcpu"), ("memory", "OutOfmemory")].into_iter().find_map(|(resource, reason)| {
+        let used = neighbours.iter().filter_map(|other| pod_resources::request(other, resource));
+        let needed = used.fold(pod_resources::request(pod, resource)?, Quantity::plus);
+        let is_too_much = needed > Quantity::from_json(&node["status"]["allocatable"][resource])?;
+        is_too_much.then(|| (reason, format!("Node didn't have enough resource: {resource}")))
+    })
+}
+
+/// Whether `other` is another pod that runs on the node of `pod`.
+fn runs_beside(other: &Value, pod: &Value) -> bool {
+    other["spec"]["nodeName"] == pod["spec"]["nodeName"]
+        && object::uid(other) != object::uid(pod)
+        && is_admitted(other)
+        && !object::pod_is_terminal(other)
+}
+
 fn is_admitted(pod: &Value) -> bool {
     pod["status"]["startTime"].is_string()
 }
@@ -58,11 +87,7 @@ fn holds_port_of(holder: &Value, pod: &Value) -> bool {
         (&held["hostPort"], &held["protocol"]) == (&wanted["hostPort"], &wanted["protocol"])
             && (is_everywhere(held) || is_everywhere(wanted) || held["hostIP"] == wanted["hostIP"])
     };
-    holder["spec"]["nodeName"] == pod["spec"]["nodeName"]
-        && object::uid(holder) != object::uid(pod)
-        && is_admitted(holder)
-        && !object::pod_is_terminal(holder)
-        && host_ports(holder).any(|held| host_ports(pod).any(|wanted| collide(held, wanted)))
+    runs_beside(holder, pod) && host_ports(holder).any(|held| host_ports(pod).any(|wanted| collide(held, wanted)))
 }
 
 #[cfg(test)]
@@ -80,6 +105,18 @@ mod tests {
             (with_sysctl("net.core.somaxconn"), Some("SysctlForbidden")),
         ] {
             assert_eq!(rejection(&json!({"spec": spec}), Vec::new).map(|(reason, _)| reason), expected, "{spec}");
+        }
+    }
+
+    #[test]
+    fn a_pod_that_names_its_node_must_match_it_and_fit() {
+        let node = json!({"metadata": {"labels": {"disk": "ssd"}}, "status": {"allocatable": {"cpu": "8"}}});
+        for (disk, cpu, expected) in
+            [("ssd", "8", None), ("hdd", "1", Some("NodeAffinity")), ("ssd", "9", Some("OutOfcpu"))]
+        {
+            let containers = json!([{"resources": {"requests": {"cpu": cpu}}}]);
+            let pod = json!({"spec": {"nodeSelector": {"disk": disk}, "containers": containers}});
+            assert_eq!(misfit(&pod, &node, Vec::new).map(|(reason, _)| reason), expected, "{pod}");
         }
     }
 

@@ -12,17 +12,11 @@ use embedded_apimachinery::{Api, Store, timestamp};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use serde_json::{Value, json};
 
+use super::volumes::payload::Credentials;
 use super::volumes::unsupported;
 
 /// The pause before a request is looked at again, or a failed one is repeated.
 const POLL: Duration = Duration::from_secs(1);
-
-/// A private key and its certificate chain, in PEM.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Credentials {
-    pub key: String,
-    pub chain: String,
-}
 
 /// The state of each source of a pod, by the source's specification.
 #[derive(Default)]
@@ -118,7 +112,9 @@ async fn request(api: &dyn Api, store: &Store, pod: &Value, source: &Value) -> R
     let mut empty = CertificateParams::default();
     empty.distinguished_name = DistinguishedName::new();
     let proof = empty.serialize_request(&key).map_err(|error| error.to_string())?;
-    let (namespace, name, uid) = (object::namespace(pod), object::name(pod), object::uid(pod));
+    let namespace = object::namespace(pod);
+    let name = object::name(pod);
+    let uid = object::uid(pod);
     let [account, node] = ["/spec/serviceAccountName", "/spec/nodeName"].map(|field| str_at(pod, field));
     let uid_of =
         |resource, namespace, name| store.get(resource, namespace, name).map(|found| found["metadata"]["uid"].clone());
@@ -149,12 +145,15 @@ mod tests {
             let source = json!({"signerName": "example.com/pods", "keyType": "ED25519"});
             let volume = json!({"projected": {"sources": [{"podCertificate": source}]}});
             let pod = json!({"metadata": {"namespace": "ns"}, "spec": {"volumes": [volume]}});
-            let (store, mut certificates) = (Store::default(), Certificates::default());
+            let store = Store::default();
+            let mut certificates = Certificates::default();
             certificates.renew(&store, &store, &pod).await;
             assert!(certificates.get(&source).is_err());
             let request = store.list(&POD_CERTIFICATE_REQUESTS, None).remove(0);
             let status = json!({"conditions": [{"type": condition, "status": "True"}], "certificateChain": "chain"});
-            store.edit(&POD_CERTIFICATE_REQUESTS, "ns", object::name(&request), |it| it["status"] = status.clone());
+            store.edit(&POD_CERTIFICATE_REQUESTS, "ns", object::name(&request), |request| {
+                request["status"] = status.clone()
+            });
             certificates.0.values_mut().for_each(|projection| projection.due_at = Some(Instant::now()));
             certificates.renew(&store, &store, &pod).await;
             let chain = certificates.get(&source).ok().map(|credentials| credentials.chain);

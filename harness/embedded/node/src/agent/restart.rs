@@ -62,7 +62,10 @@ mod tests {
 
     #[test]
     fn the_first_matching_rule_comes_before_the_containers_policy_and_the_pods() {
-        let rule = |action: &str, operator: &str, code: i32| json!({"action": action, "exitCodes": {"operator": operator, "values": [code]}});
+        let rule = |action: &str, operator: &str, code: i32| {
+            let codes = json!({"operator": operator, "values": [code]});
+            json!({"action": action, "exitCodes": codes})
+        };
         let rules = [rule("RestartAllContainers", "In", 88), rule("Restart", "NotIn", 1)];
         let with_rules = json!({"restartPolicy": "Never", "restartPolicyRules": rules});
         for (container, pod_policy, code, expected) in [

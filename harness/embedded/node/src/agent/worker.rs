@@ -12,7 +12,7 @@ use chrono::{DateTime, Utc};
 use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
 use embedded_apimachinery::pvcs::pvc_names;
-use embedded_apimachinery::resource::PODS;
+use embedded_apimachinery::resource::{NODES, PODS};
 use embedded_apimachinery::timestamp;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
@@ -159,9 +159,11 @@ impl Worker {
             self.node.power.connected().await;
         }
         let others = || self.node.machine.store.list(&PODS, None);
-        if let Some((reason, why)) = admission::rejection(&self.pod, others).filter(|_| !ended_before) {
+        let node = self.node.machine.store.get(&NODES, "", &self.node.name);
+        let misfit = || admission::misfit(&self.pod, node.as_deref()?, others);
+        if let Some((reason, why)) = admission::rejection(&self.pod, others).or_else(misfit).filter(|_| !ended_before) {
             self.node.recorder.warning(&self.pod, reason, why.clone());
-            self.failure_reason = Some((reason.into(), format!("Pod was rejected: {why}")));
+            self.failure_reason = Some((reason.into(), format!("{}{why}", status::REJECTED)));
         }
         loop {
             if !self.node.power.awake().await {

@@ -15,6 +15,9 @@ use serde_json::{Value, json};
 
 use super::slot::{Role, Slot};
 
+/// How the message of a pod begins that its node has not admitted.
+pub const REJECTED: &str = "Pod was rejected: ";
+
 /// The kubelet's state for a pod besides its containers.
 #[derive(Clone, Debug)]
 pub struct PodFacts {
@@ -113,7 +116,8 @@ pub fn render(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Value {
         ("containerStatuses", &[Role::Main]),
         ("ephemeralContainerStatuses", &[Role::Ephemeral]),
     ];
-    for (field, roles) in groups {
+    let is_rejected = facts.failure_reason.as_ref().is_some_and(|(_, message)| message.starts_with(REJECTED));
+    for (field, roles) in groups.into_iter().filter(|_| !is_rejected) {
         let list: Vec<Value> =
             slots.iter().filter(|s| roles.contains(&s.role)).map(|s| containers::status(pod, s)).collect();
         if !list.is_empty() {

@@ -32,7 +32,7 @@ use std::sync::Arc;
 
 use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
-use embedded_apimachinery::{Object, Store};
+use embedded_apimachinery::{Object, Store, pod_resources};
 use nix::errno::Errno;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
@@ -220,7 +220,7 @@ impl Volumes {
             return Ok(Volume { path, read_only: true, needs_syncs: false });
         }
         let path = if let Some(spec) = volume.get("emptyDir") {
-            self.empty_dir(name, spec).map_err(|error| error.to_string())?
+            self.empty_dir(name, spec, sources.pod).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
             self.bind(name, &self.host_paths.open(&self.node, spec)?)?
         } else if let Some(volume) = pvc::persistent_volume(store, sources.pod, volume) {
@@ -302,14 +302,14 @@ impl Volumes {
     }
 
     /// Creates an `emptyDir`. One that survived a power loss is left unchanged.
-    fn empty_dir(&mut self, name: &str, spec: &Value) -> io::Result<PathBuf> {
+    fn empty_dir(&mut self, name: &str, spec: &Value, pod: &Value) -> io::Result<PathBuf> {
         let path = self.directory.join(name);
         if path.exists() {
             return Ok(path);
         }
         fs::create_dir_all(&path)?;
         if object::str_at(spec, "/medium") == "Memory" {
-            let limit = Quantity::parse(object::str_at(spec, "/sizeLimit")).map(|size| size.value());
+            let limit = memory_size(spec, pod);
             let options = limit.map_or("mode=777".to_owned(), |bytes| format!("mode=777,size={bytes}"));
             let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV;
             mount(Some("tmpfs"), &path, Some("tmpfs"), flags, Some(options.as_str()))?;
@@ -323,6 +323,17 @@ impl Volumes {
     fn apply_fs_group(&self, path: &Path) -> io::Result<()> {
         self.fs_group.map_or(Ok(()), |group| ownership::set_group(path, group, false))
     }
+}
+
+/// The size in bytes of an `emptyDir` in memory: its own limit or the pod's, whichever is lower. A pod has a memory
+/// limit if it sets one as a whole, or if all its containers do.
+fn memory_size(spec: &Value, pod: &Value) -> Option<i128> {
+    let has_limit = |holder: &Value| !holder["resources"]["limits"]["memory"].is_null();
+    let mut containers =
+        ["/spec/initContainers", "/spec/containers"].into_iter().flat_map(|list| object::list_at(pod, list));
+    let of_pod = pod_resources::limit(pod, "memory").filter(|_| has_limit(&pod["spec"]) || containers.all(has_limit));
+    let limits = Quantity::parse(object::str_at(spec, "/sizeLimit")).into_iter().chain(of_pod);
+    limits.map(|limit| limit.value()).filter(|bytes| *bytes > 0).min()
 }
 
 /// The error for a volume that a real node may well mount. The harness knows it by its first words, and does not blame
@@ -376,6 +387,19 @@ fn is_unused_configuration(pod: &Value, volume: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_volume_in_memory_is_no_larger_than_its_pods_limit() {
+        let limited = json!({"resources": {"limits": {"memory": "2Ki"}}});
+        for (containers, size_limit, expected) in [
+            (json!([limited, limited]), "", Some(4096)),
+            (json!([limited]), "1Ki", Some(1024)),
+            (json!([limited, {}]), "", None),
+        ] {
+            let pod = json!({"spec": {"containers": containers}});
+            assert_eq!(memory_size(&json!({"sizeLimit": size_limit}), &pod), expected, "{pod}");
+        }
+    }
 
     #[test]
     fn nested_mount_points_are_found() {

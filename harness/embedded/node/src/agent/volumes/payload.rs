@@ -7,7 +7,6 @@ use embedded_apimachinery::{Object, object};
 use serde_json::Value;
 
 use super::{trust_bundles, unsupported};
-use crate::agent::certificates::Credentials;
 use crate::agent::env::{Kind, Lookup};
 use crate::agent::fields::{self, NodeFacts};
 
@@ -20,6 +19,13 @@ pub struct File {
 
 /// Files by path relative to the volume.
 pub type Payload = BTreeMap<String, File>;
+
+/// A private key and its certificate chain, in PEM.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Credentials {
+    pub key: String,
+    pub chain: String,
+}
 
 /// The inputs from which payloads are built.
 pub struct Sources<'a> {

@@ -11,7 +11,8 @@ const END: &str = "-----END CERTIFICATE-----";
 
 /// The certificates of the bundles that `source` selects among `all`, each once. The errors are the kubelet's.
 pub fn anchors(source: &Value, all: &[Object]) -> Result<String, String> {
-    let (name, signer) = (str_at(source, "/name"), str_at(source, "/signerName"));
+    let name = str_at(source, "/name");
+    let signer = str_at(source, "/signerName");
     let selector = LabelSelector::from_object(source.get("labelSelector"));
     let is_selected = |bundle: &&Object| match &selector {
         Some(selector) => str_at(bundle, "/spec/signerName") == signer && selector.matches(&object::labels(bundle)),
