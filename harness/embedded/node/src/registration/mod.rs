@@ -119,7 +119,14 @@ impl Registration {
                 let before = condition(node, kind).filter(|before| str_at(before, "/status") == object::healthy(kind));
                 before.map(|before| str_at(before, "/lastTransitionTime").to_owned())
             });
-            node["status"] = fresh.clone();
+            let before = std::mem::replace(&mut node["status"], fresh.clone());
+            // Extended resources, such as `example.com/gpu`, are advertised by others. A kubelet keeps them.
+            for (name, amount) in
+                before["capacity"].as_object().into_iter().flatten().filter(|(name, _)| name.contains('/'))
+            {
+                node["status"]["capacity"][name] = amount.clone();
+                node["status"]["allocatable"][name] = amount.clone();
+            }
             node["status"]["conditions"] = conditions.into();
         };
         self.api.modify(&NODES, "status", node, &post).await.map(drop)
@@ -176,6 +183,16 @@ mod tests {
         let lease = Store::get(&store, &LEASES, LEASE_NAMESPACE, "node-1").unwrap();
         assert_eq!(lease["metadata"]["ownerReferences"][0]["uid"], node["metadata"]["uid"]);
         assert_eq!(lease["spec"]["leaseDurationSeconds"], 40);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_new_status_keeps_extended_resources() {
+        let store: Arc<Store> = Arc::default();
+        registered_for(&store, spec(), 1).await;
+        store.edit(&NODES, "", "node-1", |node| node["status"]["capacity"]["example.com/gpu"] = "2".into());
+        registered_for(&store, spec(), 1).await;
+        let node = Store::get(&store, &NODES, "", "node-1").unwrap();
+        assert_eq!(node["status"]["allocatable"]["example.com/gpu"], "2");
     }
 
     #[tokio::test(start_paused = true)]
