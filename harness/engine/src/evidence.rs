@@ -8,6 +8,7 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready::{self, is_running, statuses};
 use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::checks::slowness;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::startup::symptoms::{End, Symptoms, final_error};
 use gauntlet_core::{CheckResult, Finding, Redactor};
@@ -27,9 +28,6 @@ const OUTLASTS_BY: SignedDuration = SignedDuration::from_secs(5);
 
 /// The value of a finding that quotes [`Symptoms::defect`].
 const DEFECT: &str = "defect";
-
-/// The value of a finding that is set if a busy machine cannot have caused the failure.
-const NOT_SLOWNESS: &str = "is_not_slowness";
 
 /// What one failing container shows. The default stands for a problem without a container.
 #[derive(Debug, Default)]
@@ -120,25 +118,17 @@ impl Evidence {
     }
 }
 
-/// Notes in the result which causes the symptoms rule out, for [`has_defect`] and [`may_be_slowness`].
+/// Notes in the result which causes the symptoms rule out, for [`has_defect`] and [`slowness::may_explain`].
 pub(crate) fn marked(mut result: CheckResult, symptoms: &Symptoms) -> CheckResult {
     if let Some(defect) = symptoms.defect() {
         result.finding.values.insert(DEFECT.to_owned(), defect.into());
     }
-    if !symptoms.may_be_slowness() {
-        result.finding.values.insert(NOT_SLOWNESS.to_owned(), true.into());
-    }
-    result
+    CheckResult { finding: slowness::ruled_out_if(!symptoms.may_be_slowness(), result.finding), ..result }
 }
 
 /// Whether the failure was seen to be the workload's own, so that nothing around the workload explains it.
 pub fn has_defect(result: &CheckResult) -> bool {
     result.finding.values.contains_key(DEFECT)
-}
-
-/// Whether a busy machine may explain the failure, as far as its containers show.
-pub(crate) fn may_be_slowness(result: &CheckResult) -> bool {
-    !result.finding.values.contains_key(NOT_SLOWNESS)
 }
 
 /// The last lines of a log, after its error if a long stack trace has followed that.

@@ -3,6 +3,7 @@
 
 use super::findings::FailedRequests;
 use super::recovery::FAILED_WITHOUT_FAULT_PERCENT;
+use super::slowness::{is_wrong_answer, ruled_out_if};
 use crate::check::{Check, CheckResult, Outcome};
 use crate::contract::objective::CLIENTS_WAIT;
 use crate::duration::micros;
@@ -91,6 +92,8 @@ impl Answers {
         } else if failed < of {
             let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
             let finding = Finding::from(FailedRequests { failed, of, limit_percent, in_short_bursts: false });
+            let wrong = requests.iter().filter(|attempt| is_wrong_answer(attempt)).count() as u64;
+            let finding = ruled_out_if(wrong * 100 > of * FAILED_WITHOUT_FAULT_PERCENT, finding);
             check.failed(finding.example(typical_failure(requests)))
         } else if let Some(message) = requests.iter().find_map(|attempt| attempt.error.clone()) {
             check.failed(RequestFailed { url: self.url.clone(), message })
@@ -123,11 +126,12 @@ const MAX_SLOWDOWN: u64 = 2;
 pub const LATE_US: u64 = 1_000_000;
 
 /// Returns the finding for an inconclusive result if a busy machine explains all failed requests: each of them waited
-/// for at least [`LATE_US`], and the client fell behind its request rate.
+/// for at least [`LATE_US`] and got no wrong answer, and the client fell behind its request rate.
 pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Option<Finding> {
     let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
     let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
-    let all_waited = failed.iter().all(|attempt| took(attempt).is_none_or(|us| us >= LATE_US));
+    let all_waited =
+        failed.iter().all(|attempt| !is_wrong_answer(attempt) && took(attempt).is_none_or(|us| us >= LATE_US));
     let begun_us: Vec<u64> = attempts.iter().map(|attempt| attempt.invoked.mono_us).collect();
     let failed_us = failed.iter().map(|attempt| attempt.invoked.mono_us);
     all_waited.then(|| slowness(&begun_us, failed_us, requests_per_second))?

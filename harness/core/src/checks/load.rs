@@ -9,6 +9,7 @@ use super::input::{
     Consumer, Failures, Interruptions, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records,
     Refusals, Revisions, Transactions, Unavailability, Writes,
 };
+use super::slowness::{is_wrong_answer, longest_wrong_answers_us, ruled_out_if};
 use crate::check::{CheckResult, Metric, Moment, Outcome, Unit};
 use crate::finding::Finding;
 use crate::quantile::quantile;
@@ -448,6 +449,10 @@ impl Unavailability {
         }
         let finding = finding.example(failure_in(history, group, gap.from_us..=gap.to_us));
         let moment = moment(history, &self.client, gap.from_us.saturating_add(limit_us), group);
+        let during =
+            history.attempts.iter().filter(|attempt| (gap.from_us..=gap.to_us).contains(&attempt.invoked.wall_us));
+        let during: Vec<&Attempt> = during.filter(|attempt| counts(attempt, group, &[])).collect();
+        let finding = ruled_out_if(longest_wrong_answers_us(&during) > limit_us, finding);
         self.check.failed(finding).at_moment(moment).labelled(format!("no success for {}", seconds(limit_us)))
     }
 }
@@ -464,6 +469,16 @@ fn counts(attempt: &Attempt, group: Option<&OperationGroup>, tolerated: &[TimeWi
 }
 
 impl Failures {
+    /// Whether the limit is still exceeded if all failed requests are left out that a busy machine may explain.
+    fn is_exceeded_by_wrong_answers(&self, history: &History, needed_for: impl Fn(u64) -> u64 + Copy) -> bool {
+        let is_counted = |attempt: &Attempt| {
+            counts(attempt, self.group.as_ref(), &self.tolerated) && (attempt.is_ok() || is_wrong_answer(attempt))
+        };
+        let availability::Share { failed, of } =
+            availability::worst_share(history, self.window, SHARE_WINDOW_US, needed_for, is_counted);
+        of >= needed_for(failed) && failed as f64 * 100.0 > self.limit_percent * of as f64
+    }
+
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.tolerated);
@@ -497,6 +512,7 @@ impl Failures {
             .zip(lost.last())
             .and_then(|(first, last)| failure_in(history, self.group.as_ref(), *first..=*last));
         let finding = finding.example(example.filter(|_| is_failed));
+        let finding = ruled_out_if(is_failed && self.is_exceeded_by_wrong_answers(history, needed_for), finding);
         match lost.get(lost.len() / 2).filter(|_| is_failed) {
             Some(median_us) => self.check.failed(finding).at(median_us / 1000).with(metric),
             None if is_failed => self.check.failed(finding).with(metric),

@@ -9,6 +9,7 @@
 //! - [`restarts`]: checks that containers keep running
 //! - [`recovery`]: checks that clients are served again after a fault
 //! - [`answers`]: checks that Services answer without a fault
+//! - [`slowness`]: the failures that a busy machine cannot explain
 //! - [`new_jobs`]: checks that jobs succeed after a fault
 //! - [`saved`]: the trait [`CheckInput`], and the format in which inputs are saved
 //! - [`recheck`]: computes a recorded scenario's results again, and compares them with the recorded ones
@@ -26,6 +27,7 @@ pub mod recovery;
 pub mod restarts;
 pub mod returned;
 pub mod saved;
+pub mod slowness;
 pub mod status;
 pub mod step;
 

@@ -4,6 +4,7 @@
 use super::EVERY;
 use gauntlet_cluster::Cluster;
 use gauntlet_core::checks::findings::{FailedRequests, Unavailable};
+use gauntlet_core::checks::slowness;
 use gauntlet_core::words::seconds;
 use gauntlet_core::{CheckResult, findings};
 use gauntlet_histories::checkers::TimeWindow;
@@ -50,7 +51,9 @@ impl LateRules {
 }
 
 fn explains(update: TimeWindow, result: &CheckResult) -> bool {
-    let Some(moment) = result.moment.as_ref().filter(|_| result.is_failed()) else { return false };
+    let Some(moment) = result.moment.as_ref().filter(|_| result.is_failed() && slowness::may_explain(result)) else {
+        return false;
+    };
     let at_us = moment.at_ms * 1000;
     if result.finding.is::<FailedRequests>() {
         // `at_us` is the time of the median failed request.

@@ -3,9 +3,9 @@
 //! peers as failed. Does no I/O.
 
 use super::pressure::{Pressure, Readings};
-use crate::evidence::may_be_slowness;
 use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
 use gauntlet_core::checks::kinds::SLOTS_SERVED;
+use gauntlet_core::checks::slowness;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_core::{CheckResult, findings};
@@ -68,9 +68,9 @@ fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
     result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
 
-/// No pressure explains a container whose error or whose probe's answer has nothing to do with time.
+/// No pressure explains an error or an answer that has nothing to do with time.
 fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckResult {
-    let Some(pressure) = pressure.filter(|_| may_be_slowness(&result)) else { return result };
+    let Some(pressure) = pressure.filter(|_| slowness::may_explain(&result)) else { return result };
     result.inconclusive_because(Overloaded {
         // The cast is safe, because the value is small and not negative.
         runnable: pressure.runnable.round() as u32,

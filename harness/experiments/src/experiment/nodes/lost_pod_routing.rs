@@ -9,6 +9,7 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::answers::why_late;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
+use gauntlet_core::checks::slowness::{is_wrong_answer, ruled_out_if};
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::timeline::typical_failure;
 use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, built_in_check};
@@ -109,6 +110,8 @@ impl LostPodsAvoided {
         let is_too_much = is_too_much(failed, of)?;
         let finding =
             Finding::from(FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false });
+        let wrong = attempts.iter().filter(|attempt| is_wrong_answer(attempt)).count() as u64;
+        let finding = ruled_out_if(self::is_too_much(wrong, of) == Some(true), finding);
         let median_failure = attempts.iter().filter(|attempt| !attempt.is_ok()).nth(failed as usize / 2);
         let median_failure_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
