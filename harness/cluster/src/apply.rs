@@ -421,7 +421,7 @@ pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource,
             return Refused::invalid(format!("{message}: {advice}"));
         }
         if let Some(newer) = NewerKind::of(object) {
-            return Refused { message: format!("{message}: {newer}"), is_invalid: !newer.is_lost_by_fallback() };
+            return Refused::invalid(format!("{message}: {newer}"));
         }
         // A missing kind makes the object invalid only if its group is built into Kubernetes. Other kinds come from an
         // operator, which a cluster may lack.

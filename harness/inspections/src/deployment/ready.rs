@@ -581,8 +581,8 @@ struct Watched<'a> {
     /// Each container as it was last seen.
     last: Running,
     were_ready: BTreeSet<String>,
-    /// Pods that lost their readiness without being deleted, each with the crash that keeps it unready, if any.
-    lost: BTreeMap<String, Option<String>>,
+    /// Pods that lost their readiness without being deleted, each with its description for a finding.
+    lost: BTreeMap<String, String>,
 }
 
 impl<'a> Watched<'a> {
@@ -605,8 +605,7 @@ impl<'a> Watched<'a> {
             if is_ready(pod) {
                 self.were_ready.insert(name);
             } else if self.were_ready.contains(&name) && self.workload.is_serving() {
-                let known = self.lost.entry(name).or_default();
-                *known = current_crash(pod).or(known.take());
+                self.lost.insert(name, ready::named_with_end(pod));
             }
         }
         // Containers that are gone were deleted, by an autoscaler or a rollout, and did not restart.
@@ -642,11 +641,7 @@ impl<'a> Watched<'a> {
             return Some(check.failed(LivenessFails { messages }));
         }
         if restarted.is_empty() && !self.lost.is_empty() {
-            let named = |(pod, crash): (String, Option<String>)| match crash {
-                Some(crash) => format!("{pod} ({crash})"),
-                None => pod,
-            };
-            return Some(check.failed(NoLongerReady { pods: self.lost.into_iter().map(named).collect() }));
+            return Some(check.failed(NoLongerReady { pods: self.lost.into_values().collect() }));
         }
         let at_ms = restarts::first_ms(&restarted, &self.last);
         let has_no_restarts = restarted.is_empty();
@@ -654,16 +649,6 @@ impl<'a> Watched<'a> {
         let result = if has_no_restarts { check.passed(finding) } else { check.failed(finding) };
         Some(at_ms.into_iter().fold(result, CheckResult::at))
     }
-}
-
-/// Names a container of the pod that has exited with an error and does not run again yet. Exit codes from 128 up mean
-/// that a signal killed the program.
-fn current_crash(pod: &Pod) -> Option<String> {
-    pod.status.as_ref()?.container_statuses.iter().flatten().find_map(|status| {
-        let state = status.state.as_ref().filter(|state| state.running.is_none())?;
-        let end = state.terminated.as_ref().or_else(|| status.last_state.as_ref()?.terminated.as_ref())?;
-        (1..128).contains(&end.exit_code).then(|| format!("{} crashed with exit code {}", status.name, end.exit_code))
-    })
 }
 
 #[cfg(test)]
@@ -703,15 +688,6 @@ mod tests {
             let workload = WorkloadRef::new("Pod", "shop", "web");
             let time = watch_time(&[workload], &snapshot, now.parse().unwrap(), Duration::from_secs(min_age));
             assert_eq!(time, Duration::from_secs(seconds), "{probe} {now}");
-        }
-    }
-
-    #[test]
-    fn only_a_crash_that_keeps_a_container_down_is_named() {
-        for (state, expected) in [("waiting", Some("main crashed with exit code 1")), ("running", None)] {
-            let status = json!({"name": "main", "state": {state: {}}, "lastState": {"terminated": {"exitCode": 1}}});
-            let pod = serde_json::from_value(json!({"status": {"containerStatuses": [status]}})).unwrap();
-            assert_eq!(current_crash(&pod).as_deref(), expected);
         }
     }
 

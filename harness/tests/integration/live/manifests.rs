@@ -290,6 +290,20 @@ fn a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it() {
     assert_says(&ended, 1, &["from 1.36 on"]);
 }
 
+fn a_kind_that_only_the_fallback_lacks_is_not_blamed_on_the_deployment() {
+    let policy = "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicy, metadata: {name: a}}";
+    let place = Place::with_files(&[("policy.yaml", policy)]);
+    let programs = place.path("programs");
+    std::fs::create_dir(&programs).expect("the directory can be made");
+    for (name, path) in support::releases::control_plane_of(gauntlet_cluster::Kubernetes::PACKAGED) {
+        std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
+    }
+    let mut command = place.command(&["lint", "policy.yaml", "--no-install"]);
+    command.env("GAUNTLET_PROGRAMS", programs).env("GAUNTLET_CACHE_DIR", place.path("empty"));
+    let ended = support::ended(command.output().expect("the program starts"));
+    assert_says(&ended, 0, &["using Kubernetes 1.34", "is not checked by an API server"]);
+}
+
 fn a_program_that_looks_ready_between_its_crashes_is_said_to_crash() {
     live_test::require_root();
     let crashing = MUTE.replace("[sleep, 1d]", "[sh, -c, 'sleep 4; echo no licence; exit 1']");
@@ -409,6 +423,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment,
         a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it,
+        a_kind_that_only_the_fallback_lacks_is_not_blamed_on_the_deployment,
         #[slow]
         a_program_that_looks_ready_between_its_crashes_is_said_to_crash,
         objects_without_a_namespace_get_the_given_one,

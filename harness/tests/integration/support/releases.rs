@@ -27,7 +27,12 @@ pub async fn default_kubernetes() -> Kubernetes {
 
 /// The default version of Kubernetes, and etcd.
 pub fn control_plane() -> Found {
-    let mut programs = fetch(&releases::kubernetes(default_kubernetes()));
+    control_plane_of(default_kubernetes())
+}
+
+/// This version of Kubernetes, and etcd.
+pub fn control_plane_of(version: Kubernetes) -> Found {
+    let mut programs = fetch(&releases::kubernetes(version));
     programs.extend(fetch(&releases::etcd()));
     programs
 }

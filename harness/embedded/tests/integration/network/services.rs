@@ -149,9 +149,10 @@ async fn each_node_has_its_own_ports_and_its_own_view_of_a_local_service() {
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_tells_a_load_balancer_whether_it_has_an_endpoint() {
-    let (cluster, [_, near, _]) = cluster_with_servers().await;
+    let (cluster, [_, near, far]) = cluster_with_servers().await;
     cluster.serve("web", WEB, &[]);
-    let endpoints = json!([{"addresses": [near.address], "nodeName": "node-1"}]);
+    let unready = json!({"addresses": [far.address], "nodeName": "node-2", "conditions": {"ready": false}});
+    let endpoints = json!([{"addresses": [near.address], "nodeName": "node-1"}, unready]);
     cluster.store.edit(&ENDPOINT_SLICES, "ns", "web", |slice| slice["endpoints"] = endpoints.clone());
     cluster.store.edit(&SERVICES, "ns", "web", |service| service["spec"]["healthCheckNodePort"] = json!(31000));
     for (index, status) in [(1, "HTTP/1.1 200"), (2, "HTTP/1.1 503")] {
