@@ -151,9 +151,7 @@ fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     match party {
         Party::Pod { .. } | Party::Workload { .. } => all.filter(|pod| party.names(&identity(pod))).cloned().collect(),
         Party::Node { name: node } => {
-            let is_on_node =
-                |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
-            let mut pods: Vec<Arc<Pod>> = all.filter(is_on_node).cloned().collect();
+            let mut pods: Vec<Arc<Pod>> = all.filter(|pod| is_on_node(pod, node)).cloned().collect();
             pods.sort_by_key(|pod| (!is_client(pod), port_of(pod, &[]).is_none()));
             pods.truncate(at_most);
             pods
@@ -178,7 +176,18 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
         let closed = matches!(party, Party::Node { .. }).then_some(DISCARD_PORT);
         Some((to, port_of(&pod, ports).or(closed)?))
     };
-    pods(snapshot, party, MAX_TARGETS_PER_NODE).into_iter().filter_map(target).collect()
+    let mut pods = pods(snapshot, party, MAX_TARGETS_PER_NODE);
+    if let Party::Node { name } = party
+        && pods.is_empty()
+    {
+        // What runs there has `hostNetwork`, and answers at the node's own address.
+        pods.extend(snapshot.pods.iter().find(|pod| runs(pod) && is_on_node(pod, name)).cloned());
+    }
+    pods.into_iter().filter_map(target).collect()
+}
+
+fn is_on_node(pod: &Pod, node: &str) -> bool {
+    pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node)
 }
 
 /// Chooses a TCP port of the pod. If `wanted` is not empty, the port is taken from `wanted`, and a port that the pod
@@ -200,7 +209,7 @@ pub(crate) fn address(snapshot: &Snapshot, target: &Target) -> Option<IpAddr> {
         Target::Address(address) => Some(*address),
         Target::Pod { namespace, name } => {
             let party = Party::pod(namespace, name);
-            let pod = pods(snapshot, &party, 1).into_iter().next()?;
+            let pod = snapshot.pods.iter().find(|pod| runs(pod) && party.names(&identity(pod)))?;
             pod.status.as_ref()?.pod_ip.as_deref()?.parse().ok()
         }
     }

@@ -310,6 +310,28 @@ fn a_program_that_looks_ready_between_its_crashes_is_said_to_crash() {
     assert_says(&ended(&Place::new(), &crashing, "deployment.ready"), 1, &["crashe", "exit code 1"]);
 }
 
+fn the_loss_of_a_node_is_proven_if_all_its_pods_have_the_host_network() {
+    live_test::require_root();
+    let agent = "apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: exporter}
+spec:
+  selector: {matchLabels: {app: exporter}}
+  template:
+    metadata: {labels: {app: exporter}}
+    spec:
+      hostNetwork: true
+      containers:
+        - name: exporter
+          image: example.com/shop/exporter:1
+          ports: [{containerPort: 9100}]
+          readinessProbe: {httpGet: {path: /, port: 9100}, periodSeconds: 1}
+---
+{apiVersion: v1, kind: Service, metadata: {name: exporter}, spec: {selector: {app: exporter}, ports: [{port: 9100}]}}
+";
+    assert_says(&ended(&Place::new(), agent, "node.loss"), 0, &["1 passed"]);
+}
+
 fn a_misspelt_official_image_gets_no_stub() {
     live_test::require_root();
     let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
@@ -423,6 +445,8 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment,
         a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it,
+        #[slow]
+        the_loss_of_a_node_is_proven_if_all_its_pods_have_the_host_network,
         a_kind_that_only_the_fallback_lacks_is_not_blamed_on_the_deployment,
         #[slow]
         a_program_that_looks_ready_between_its_crashes_is_said_to_crash,
