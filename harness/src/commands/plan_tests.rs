@@ -44,6 +44,8 @@ fn command(path: &Path, options: &str) -> String {
 }
 
 fn arguments(command: &str) -> RunArgs {
+    // Gauntlet asks git which files of this checkout it ignores.
+    live_test::programs::ensure("git").expect("git is needed");
     let command = Cli::try_parse_from(shlex::split(command).unwrap()).unwrap().command;
     command.grant().unwrap();
     match command {
