@@ -2,7 +2,6 @@
 
 use crate::check::CheckResult;
 use crate::finding::Finding;
-use crate::startup::symptoms::Answer;
 use gauntlet_histories::history::Attempt;
 
 /// The value of a finding that is set if a busy machine cannot have caused the failure.
@@ -21,10 +20,15 @@ pub fn may_explain(result: &CheckResult) -> bool {
     !result.finding.values.contains_key(NOT_SLOWNESS)
 }
 
-/// Whether a request has failed with an HTTP status that has nothing to do with time, such as 404 or 401.
+/// Whether an HTTP status refuses a request for a reason that has nothing to do with time, as 404 and 401 do.
+pub(crate) fn is_wrong_status(status: u16) -> bool {
+    (400..500).contains(&status) && ![408, 429].contains(&status)
+}
+
+/// Whether a request has failed with such a status.
 pub fn is_wrong_answer(attempt: &Attempt) -> bool {
     let status = attempt.error.as_ref().and_then(|error| error.strip_prefix("status ")?.get(..3)?.parse().ok());
-    status.map(Answer::from_status).is_some_and(|answer| matches!(answer, Answer::WrongRequest | Answer::Denied))
+    status.is_some_and(is_wrong_status)
 }
 
 /// The longest time for which these requests, in the order in which they were sent, got nothing but wrong answers.

@@ -70,21 +70,14 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// Classifies an HTTP status that was not the expected one.
-    pub fn from_status(status: u16) -> Self {
-        match status {
-            401 | 403 => Self::Denied,
-            408 | 429 | 502..=504 => Self::NotYet,
-            400..500 => Self::WrongRequest,
-            _ => Self::Unhealthy,
-        }
-    }
-
     /// Reads the kubelet's message, such as `Liveness probe failed: HTTP probe failed with statuscode: 404`.
     pub fn from_message(message: &str) -> Self {
         let output = message.split_once(" probe failed:").map_or(message, |(_, output)| output).to_lowercase();
         match phrases::http_status(&output) {
-            Some(status) => Self::from_status(status),
+            Some(401 | 403) => Self::Denied,
+            Some(status) if crate::checks::slowness::is_wrong_status(status) => Self::WrongRequest,
+            Some(400..500 | 502..=504) => Self::NotYet,
+            Some(_) => Self::Unhealthy,
             // The message may quote a URL or a command, whose words say nothing about the answer.
             None if phrases::has_any(&output, &["timed out", "deadline exceeded", "timeout"]) => Self::NotYet,
             None => match phrases::symptom(output.rsplit("\": ").next().unwrap_or_default()) {
