@@ -26,7 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The version of a saved run: of the lines in `events.jsonl`, and of the files of its scenarios. Raised when anything
 /// is renamed, removed or newly required. [`migration`] then converts the runs of the version before.
-pub const SCHEMA: u32 = 4;
+pub const SCHEMA: u32 = 5;
 
 /// One line of `events.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -90,9 +90,9 @@ pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), String> {
     if schemas.iter().all(|schema| *schema == SCHEMA) {
         return Ok((each_line(whole.lines(), Record::from_line)?, Format::Current));
     }
-    let invalid = |error: serde_json::Error| format!("not an event of schema {OLDEST_SCHEMA}: {error}");
+    let invalid = |error: serde_json::Error| format!("not an event of schema {}: {error}", schemas[0]);
     let mut events = each_line(whole.lines(), |line| serde_json::from_str::<Value>(line).map_err(invalid))?;
-    let format = migration::from_schema_3(&mut events);
+    let format = migration::from_earlier(&mut events);
     let record = |event| Ok(Record { schema: SCHEMA, ..serde_json::from_value(event).map_err(invalid)? });
     Ok((each_line(events.into_iter(), record)?, format))
 }

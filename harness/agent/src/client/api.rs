@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
-use gauntlet_histories::history::Outcome;
+use gauntlet_histories::history::{Outcome, is_wrong_status};
 use parking_lot::Mutex;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
 use reqwest::redirect::Policy;
@@ -201,7 +201,8 @@ impl Api {
             format!("{} was answered with {} `{body}`{remark}", self.described(request, extra_values), response.status);
         let is_refused = (400..500).contains(&response.status) && ![408, 499].contains(&response.status);
         let outcome = if is_refused { Outcome::Failed } else { Outcome::Unknown };
-        Failure { status: Some(response.status), completion: Completion { outcome, reply: None, error: Some(message) } }
+        let completion = Completion { outcome, reply: None, error: Some(message) };
+        Failure { status: Some(response.status), completion: completion.wrong_if(is_wrong_status(response.status)) }
     }
 
     /// Returns the start of a text from the server, on one line. Each secret in it is replaced by its placeholder.

@@ -30,6 +30,7 @@ use tonic::codegen::Service;
 use tonic::transport::{Channel, Endpoint};
 
 use super::config::ServiceConfig;
+use super::wrong_answer::{WrongAnswer, is_wrong_answer};
 
 /// ALPN protocol ids.
 pub const HTTP1: &str = "http/1.1";
@@ -101,11 +102,14 @@ pub fn local_address(extensions: &Extensions) -> Option<SocketAddr> {
     extensions.get().map(HttpInfo::local_addr)
 }
 
-/// Like [`innermost`], but returns an error that [`is_refusal`] still recognizes.
+/// Like [`innermost`], but returns an error that [`is_refusal`] and [`is_wrong_answer`] still recognize.
 pub fn shortened(error: &(dyn StdError + 'static)) -> anyhow::Error {
     let text = innermost(error);
     if is_refusal(Chain::new(error)) {
         return io::Error::new(ErrorKind::ConnectionRefused, text).into();
+    }
+    if is_wrong_answer(error) {
+        return WrongAnswer(text).into();
     }
     anyhow::anyhow!(text)
 }

@@ -29,6 +29,7 @@ mod services;
 mod sessions;
 mod store_clients;
 mod streams;
+pub(crate) mod wrong_answer;
 
 use std::sync::Arc;
 use std::time::Duration;

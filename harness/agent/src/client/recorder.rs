@@ -42,6 +42,17 @@ impl Completion {
     pub fn unknown(error: impl Into<String>) -> Self {
         Self { outcome: Outcome::Unknown, reply: None, error: Some(error.into()) }
     }
+
+    /// Marks a failure as a [`Reply::WrongAnswer`] if `is_wrong`.
+    pub fn wrong_if(self, is_wrong: bool) -> Self {
+        if is_wrong { Self { reply: Some(Reply::WrongAnswer), ..self } } else { self }
+    }
+
+    /// A definite failure with this error, which may be a wrong answer.
+    pub fn failed_with(error: impl Into<anyhow::Error>) -> Self {
+        let error = error.into();
+        Self::failed(format!("{error:#}")).wrong_if(super::wrong_answer::is_wrong_answer(error.as_ref()))
+    }
 }
 
 /// Appends entries to one client's history, and counts the outcomes of its operations.

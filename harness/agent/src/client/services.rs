@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Chain, Result};
 use futures::TryFutureExt;
-use gauntlet_histories::history::{Operation, OperationGroup, Reply};
+use gauntlet_histories::history::{Operation, OperationGroup, Reply, is_wrong_status};
 use reqwest::redirect::Policy;
 use reqwest::{ClientBuilder, StatusCode, Version};
 use tokio::net::TcpStream;
@@ -35,6 +35,7 @@ use super::excerpt::excerpt;
 use super::recorder::{Completion, Recorder};
 use super::store_clients::StoreClients;
 use super::streams::{Streams, with_header};
+use super::wrong_answer::is_wrong_answer;
 use super::{Client, Workers};
 use crate::{http_client, lifecycle};
 
@@ -257,7 +258,7 @@ impl ServicesClient {
     async fn with_timeout(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
         match timeout(self.timeout, work).await {
             Ok(Ok(reply)) => Completion::ok(reply),
-            Ok(Err(error)) => unserved(error.chain(), format!("{error:#}")),
+            Ok(Err(error)) => unserved(error.as_ref(), format!("{error:#}")),
             Err(_) => self.timed_out(),
         }
     }
@@ -269,7 +270,7 @@ impl ServicesClient {
     async fn connect(&self, address: &str) -> Completion {
         match timeout(self.timeout, TcpStream::connect(address)).await {
             Ok(Ok(_)) => Completion::ok(Reply::Connect),
-            Ok(Err(error)) => unserved(Chain::new(&error), error.to_string()),
+            Ok(Err(error)) => unserved(&error, error.to_string()),
             Err(_) => self.timed_out(),
         }
     }
@@ -319,7 +320,7 @@ impl ServicesClient {
             }
             Ok(Err(status)) if status.source().is_none() => Completion::failed(innermost(&status)),
             Ok(Err(status)) if Chain::new(&status).any(|cause| cause.is::<ConnectError>()) => {
-                unserved(Chain::new(&status), innermost(&status))
+                unserved(&status, innermost(&status))
             }
             Ok(Err(status)) => Completion::unknown(innermost(&status)),
             Err(_) => self.timed_out(),
@@ -352,8 +353,11 @@ impl ServicesClient {
             {
                 Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
             }
-            Ok(answer) => Completion::failed(described(service, answer).await),
-            Err(error) if error.is_connect() => unserved(Chain::new(&error), innermost(&error)),
+            Ok(answer) => {
+                let is_wrong = is_wrong_status(answer.status().as_u16());
+                Completion::failed(described(service, answer).await).wrong_if(is_wrong)
+            }
+            Err(error) if error.is_connect() => unserved(&error, innermost(&error)),
             // The request may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
         }
@@ -417,8 +421,11 @@ async fn described(service: &ServiceConfig, answer: reqwest::Response) -> String
 }
 
 /// The completion of a request that was definitely not served.
-fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'static)>, text: String) -> Completion {
-    if is_refusal(causes) { Completion::refused(text) } else { Completion::failed(text) }
+fn unserved(error: &(dyn std::error::Error + 'static), text: String) -> Completion {
+    if is_refusal(Chain::new(error)) {
+        return Completion::refused(text);
+    }
+    Completion::failed(text).wrong_if(is_wrong_answer(error))
 }
 
 /// Whether a status counts as success. By default, every status does. The URL may be that of a Kubernetes probe, where
@@ -674,6 +681,35 @@ mod tests {
         server.abort();
         let _ = server.await;
         assert!(client.connect(&address.to_string()).await.error.is_some_and(|error| error.contains("refused")));
+    }
+
+    #[tokio::test]
+    async fn an_answer_that_no_delay_explains_is_marked_in_every_protocol() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let bound = http_server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+        let address = bound.local_addr().unwrap();
+        let certificate = rcgen::generate_simple_self_signed(["shop.example".to_owned()]).unwrap();
+        let server = TlsOrPlain::with_certificate(&certificate, bound, LastClient::default()).unwrap();
+        let status = |axum::extract::Path(status)| async move { StatusCode::from_u16(status).unwrap() };
+        let router = Router::new().route("/{status}", get(status));
+        let server = tokio::spawn(http_server::serve(server, router, CancellationToken::new()));
+        let plain = [(200, true), (302, true), (401, true), (404, true), (429, false), (503, false)];
+        let plain = ["http", "ws", "sse"].into_iter().flat_map(|scheme| plain.map(|answer| (scheme, answer)));
+        // The certificate is that of another host.
+        let over_tls = ["https", "wss", "sses", "grpcs"].map(|scheme| (scheme, (503, true)));
+        for (scheme, (status, is_wrong)) in plain.chain(over_tls) {
+            let service = ServiceConfig {
+                url: format!("{scheme}://{address}/{status}"),
+                expect: (scheme == "http").then_some(204),
+                certificate: ServerCertificate::ForHost,
+                ..ServiceConfig::default()
+            };
+            let config = Config { services: vec![service.clone()], op_timeout_ms: PATIENT_MS, ..Config::default() };
+            let completion = ServicesClient::new(&config).unwrap().request(&service, false).await;
+            let expected = (Outcome::Failed, is_wrong.then_some(Reply::WrongAnswer));
+            assert_eq!((completion.outcome, completion.reply), expected, "{}: {:?}", service.url, completion.error);
+        }
+        server.abort();
     }
 
     #[tokio::test]

@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use async_nats::connection::State;
 use async_nats::{Client, ConnectErrorKind, ConnectOptions};
 use futures::StreamExt;
@@ -17,6 +17,7 @@ use uuid::Uuid;
 
 use super::config::ServiceConfig;
 use super::connection::{address_of, shortened};
+use super::wrong_answer::WrongAnswer;
 
 /// TTL of the written keys, in seconds.
 const KEY_TTL_SECONDS: u64 = 60;
@@ -111,10 +112,10 @@ async fn write_and_read(mut connection: MultiplexedConnection) -> Result<()> {
     match write.exec_async(&mut connection).await {
         Ok(()) => {}
         Err(error) if is_from_healthy_server(&error) => return Ok(()),
-        Err(error) => bail!("{error}"),
+        Err(error) => return Err(shortened(&error)),
     }
     let read: Option<String> = redis::cmd("GET").arg(&key).query_async(&mut connection).await?;
-    ensure!(read.as_ref() == Some(&key), "a value that was written is not there");
+    ensure!(read.as_ref() == Some(&key), WrongAnswer("a value that was written is not there".to_owned()));
     Ok(())
 }
 

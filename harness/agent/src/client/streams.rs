@@ -17,6 +17,7 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 
 use super::config::ServiceConfig;
 use super::connection::{Connection, HTTP1, Tls, shortened};
+use super::wrong_answer::{WrongAnswer, unwanted_status};
 use crate::event_stream::CONTENT_TYPE as EVENTS;
 
 /// A very short timeout, so that a read returns only data that has already arrived.
@@ -104,7 +105,10 @@ async fn open_socket(tls: &Tls, service: &ServiceConfig) -> Result<WebSocketStre
     };
     match client_async(request, connection).await {
         Ok((socket, _)) => Ok(socket),
-        Err(Error::Http(answer)) => bail!("the WebSocket was refused with status {}", answer.status().as_u16()),
+        Err(Error::Http(answer)) => {
+            let status = answer.status().as_u16();
+            Err(unwanted_status(status, format!("the WebSocket was refused with status {status}")))
+        }
         Err(error) => Err(error).context("the WebSocket could not be opened"),
     }
 }
@@ -125,12 +129,13 @@ async fn open_events(client: &Client, service: &ServiceConfig) -> Result<Respons
     let request = with_header(client.get(url).header(ACCEPT, EVENTS), service);
     let answer = request.send().await.map_err(|error| shortened(&error))?;
     let expected = service.expect.unwrap_or(StatusCode::OK.as_u16());
-    if answer.status().as_u16() != expected {
-        bail!("status {} instead of {expected}", answer.status().as_u16());
+    let status = answer.status().as_u16();
+    if status != expected {
+        return Err(unwanted_status(status, format!("status {status} instead of {expected}")));
     }
     let kind = answer.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     if !kind.starts_with(EVENTS) {
-        bail!("the response is not an event stream, but `{kind}`");
+        bail!(WrongAnswer(format!("the response is not an event stream, but `{kind}`")));
     }
     Ok(answer)
 }

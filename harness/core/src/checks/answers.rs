@@ -1,9 +1,8 @@
 //! Checks that a Service responds when there is no fault, and distinguishes an overloaded machine from a failing
 //! Service.
 
-use super::findings::FailedRequests;
 use super::recovery::FAILED_WITHOUT_FAULT_PERCENT;
-use super::slowness::{is_wrong_answer, ruled_out_if};
+use super::slowness::failed_requests;
 use crate::check::{Check, CheckResult, Outcome};
 use crate::contract::objective::CLIENTS_WAIT;
 use crate::duration::micros;
@@ -90,11 +89,7 @@ impl Answers {
         if let Some(slowness) = why_late(requests.clone(), self.requests_per_second) {
             check.inconclusive(slowness)
         } else if failed < of {
-            let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
-            let finding = Finding::from(FailedRequests { failed, of, limit_percent, in_short_bursts: false });
-            let wrong = requests.iter().filter(|attempt| is_wrong_answer(attempt)).count() as u64;
-            let finding = ruled_out_if(wrong * 100 > of * FAILED_WITHOUT_FAULT_PERCENT, finding);
-            check.failed(finding.example(typical_failure(requests)))
+            check.failed(failed_requests(&requests, FAILED_WITHOUT_FAULT_PERCENT).example(typical_failure(requests)))
         } else if let Some(message) = requests.iter().find_map(|attempt| attempt.error.clone()) {
             check.failed(RequestFailed { url: self.url.clone(), message })
         } else {
@@ -103,10 +98,14 @@ impl Answers {
     }
 }
 
-/// Returns the HTTP statuses of the replies if all of them are server failures, such as 503. Requests without a reply
-/// are ignored.
+/// Returns the HTTP statuses of the replies if all of them are server failures, such as 503. Requests without a
+/// status are ignored.
 fn only_server_failures<'h>(replies: impl Iterator<Item = Option<&'h Reply>>) -> Option<BTreeSet<u16>> {
-    let statuses: BTreeSet<u16> = replies.flatten().map(Reply::server_failure).collect::<Option<_>>()?;
+    let statuses: BTreeSet<u16> = replies
+        .flatten()
+        .filter(|reply| **reply != Reply::WrongAnswer)
+        .map(Reply::server_failure)
+        .collect::<Option<_>>()?;
     (!statuses.is_empty()).then_some(statuses)
 }
 
@@ -131,7 +130,7 @@ pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Op
     let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
     let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
     let all_waited =
-        failed.iter().all(|attempt| !is_wrong_answer(attempt) && took(attempt).is_none_or(|us| us >= LATE_US));
+        failed.iter().all(|attempt| !attempt.is_wrong_answer() && took(attempt).is_none_or(|us| us >= LATE_US));
     let begun_us: Vec<u64> = attempts.iter().map(|attempt| attempt.invoked.mono_us).collect();
     let failed_us = failed.iter().map(|attempt| attempt.invoked.mono_us);
     all_waited.then(|| slowness(&begun_us, failed_us, requests_per_second))?
@@ -181,6 +180,38 @@ mod tests {
             let replies = Vec::from_iter(answers.iter().map(|answer| answer.map(|status| Reply::HttpProbe { status })));
             let found = only_server_failures(replies.iter().map(Option::as_ref));
             assert_eq!(found, expected.map(BTreeSet::from_iter), "{answers:?}");
+        }
+    }
+
+    #[test]
+    fn a_lagging_client_does_not_excuse_wrong_answers() {
+        use gauntlet_histories::checkers::testing;
+        use gauntlet_histories::history::{self, Operation};
+        for (reply, expected) in [(None, Outcome::Inconclusive), (Some(Reply::WrongAnswer), Outcome::Failed)] {
+            let request = |index: u64| {
+                let probe = Operation::HttpProbe { target: "http://web/".to_owned() };
+                let begin_us = index * 300_000;
+                let mut attempt =
+                    testing::attempt(probe, begin_us, Some(begin_us + LATE_US), history::Outcome::Ok, None);
+                attempt.group = Some(OperationGroup::Service("web".to_owned()));
+                if index.is_multiple_of(2) {
+                    attempt.outcome = history::Outcome::Failed;
+                    attempt.reply.clone_from(&reply);
+                }
+                attempt
+            };
+            let history = History { attempts: (0..50).map(request).collect(), observations: vec![] };
+            let answers = Answers {
+                check: Check::new("s", "c", "p"),
+                client: "c".to_owned(),
+                endpoint: "web".to_owned(),
+                url: "http://web/".to_owned(),
+                requests_per_second: None,
+                closed: None,
+            };
+            let result = answers.check(Some(&history));
+            assert_eq!(result.outcome, expected);
+            assert_eq!(super::super::slowness::may_explain(&result), reply.is_none());
         }
     }
 

@@ -9,7 +9,7 @@ use super::input::{
     Consumer, Failures, Interruptions, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records,
     Refusals, Revisions, Transactions, Unavailability, Writes,
 };
-use super::slowness::{is_wrong_answer, longest_wrong_answers_us, ruled_out_if};
+use super::slowness::{longest_wrong_answers_us, ruled_out_if};
 use crate::check::{CheckResult, Metric, Moment, Outcome, Unit};
 use crate::finding::Finding;
 use crate::quantile::quantile;
@@ -472,7 +472,7 @@ impl Failures {
     /// Whether the limit is still exceeded if all failed requests are left out that a busy machine may explain.
     fn is_exceeded_by_wrong_answers(&self, history: &History, needed_for: impl Fn(u64) -> u64 + Copy) -> bool {
         let is_counted = |attempt: &Attempt| {
-            counts(attempt, self.group.as_ref(), &self.tolerated) && (attempt.is_ok() || is_wrong_answer(attempt))
+            counts(attempt, self.group.as_ref(), &self.tolerated) && (attempt.is_ok() || attempt.is_wrong_answer())
         };
         let availability::Share { failed, of } =
             availability::worst_share(history, self.window, SHARE_WINDOW_US, needed_for, is_counted);

@@ -1,5 +1,6 @@
 //! Marks the failures that no busy machine can cause, so that an overloaded machine does not make them inconclusive.
 
+use super::findings::FailedRequests;
 use crate::check::CheckResult;
 use crate::finding::Finding;
 use gauntlet_histories::history::Attempt;
@@ -20,20 +21,18 @@ pub fn may_explain(result: &CheckResult) -> bool {
     !result.finding.values.contains_key(NOT_SLOWNESS)
 }
 
-/// Whether an HTTP status refuses a request for a reason that has nothing to do with time, as 404 and 401 do.
-pub(crate) fn is_wrong_status(status: u16) -> bool {
-    (400..500).contains(&status) && ![408, 429].contains(&status)
-}
-
-/// Whether a request has failed with such a status.
-pub fn is_wrong_answer(attempt: &Attempt) -> bool {
-    let status = attempt.error.as_ref().and_then(|error| error.strip_prefix("status ")?.get(..3)?.parse().ok());
-    status.is_some_and(is_wrong_status)
+/// The finding that counts the failed ones among these requests. It is marked if wrong answers alone exceed the limit.
+pub fn failed_requests(attempts: &[&Attempt], limit_percent: u64) -> Finding {
+    let of = attempts.len() as u64;
+    let failed = attempts.iter().filter(|attempt| !attempt.is_ok()).count() as u64;
+    let wrong = attempts.iter().filter(|attempt| attempt.is_wrong_answer()).count() as u64;
+    let finding = FailedRequests { failed, of, limit_percent: limit_percent as f64, in_short_bursts: false };
+    ruled_out_if(wrong * 100 > of * limit_percent, finding.into())
 }
 
 /// The longest time for which these requests, in the order in which they were sent, got nothing but wrong answers.
 pub(super) fn longest_wrong_answers_us(attempts: &[&Attempt]) -> u64 {
-    let runs = attempts.split(|attempt| !is_wrong_answer(attempt));
+    let runs = attempts.split(|attempt| !attempt.is_wrong_answer());
     let length_us = |run: &[&Attempt]| Some(run.last()?.invoked.wall_us.saturating_sub(run.first()?.invoked.wall_us));
     runs.filter_map(length_us).max().unwrap_or(0)
 }

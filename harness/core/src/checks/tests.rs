@@ -291,21 +291,15 @@ fn short_bursts_do_not_outlast_endpoint_propagation() {
 
 #[test]
 fn a_busy_machine_may_explain_failed_requests_unless_wrong_answers_alone_exceed_the_limit() {
-    for (error, count, may_be_slowness) in [
-        ("status 404 `no such page`", 25, false),
-        ("status 401", 25, false),
-        ("status 404", 1, true),
-        ("status 503", 25, true),
-        ("status 429", 25, true),
-        ("no answer within 404 ms", 25, true),
-    ] {
+    let wrong = Some(gauntlet_histories::history::Reply::WrongAnswer);
+    for (reply, count, may_be_slowness) in [(wrong.clone(), 25, false), (wrong, 1, true), (None, 25, true)] {
         let mut history = interrupted();
-        history.attempts[10..10 + count].iter_mut().for_each(|attempt| attempt.error = Some(error.to_owned()));
+        history.attempts[10..10 + count].iter_mut().for_each(|attempt| attempt.reply.clone_from(&reply));
         let share = failures(10.0).judge(&|_| Some(&history)).results.remove(0);
         let outage = unavailability(None).judge(&|_| Some(&history)).results.remove(0);
         for result in [share, outage] {
             let seen = (result.outcome, super::slowness::may_explain(&result));
-            assert_eq!(seen, (Outcome::Failed, may_be_slowness), "{error} {count} {:?}", result.finding);
+            assert_eq!(seen, (Outcome::Failed, may_be_slowness), "{reply:?} {count} {:?}", result.finding);
         }
     }
 }

@@ -10,6 +10,7 @@ mod early;
 mod renames;
 pub mod schedule;
 
+use gauntlet_histories::history::is_wrong_status;
 use serde_json::Value;
 use std::borrow::Cow;
 
@@ -22,13 +23,13 @@ pub const OLDEST_SCHEMA: u32 = 3;
 pub enum Format {
     /// Schema 3 with the outcomes `held` and `broken`.
     EarlySchema3,
-    /// Schema 3 with the outcomes `passed` and `failed`. Schema 4 has only added to it.
+    /// Schema 3 with the outcomes `passed` and `failed`. Also schema 4, which has only added to it.
     LateSchema3,
     Current,
 }
 
-/// Converts the events of a run with schema 3, and returns the format that they had.
-pub fn from_schema_3(events: &mut [Value]) -> Format {
+/// Converts the events of a run with schema 3 or 4, and returns the format that they had.
+pub fn from_earlier(events: &mut [Value]) -> Format {
     if !events.iter().any(early::is_early) {
         return Format::LateSchema3;
     }
@@ -48,11 +49,23 @@ impl Format {
 
     /// Converts the lines of a client's history.
     pub fn history(self, text: &str) -> Cow<'_, str> {
+        let lines = text.split_inclusive('\n');
         match self {
-            Self::EarlySchema3 => text.split_inclusive('\n').map(early::history_line).collect::<String>().into(),
-            Self::LateSchema3 | Self::Current => text.into(),
+            Self::EarlySchema3 => lines.map(|line| with_wrong_answer(&early::history_line(line))).collect(),
+            Self::LateSchema3 => lines.map(with_wrong_answer).collect(),
+            Self::Current => text.into(),
         }
     }
+}
+
+/// Before schema 5, only the text of an error told that a request had got a wrong answer.
+fn with_wrong_answer(line: &str) -> String {
+    const ERROR: &str = r#""error":"status "#;
+    let status = line.split_once(ERROR).and_then(|(_, rest)| rest.get(..3)?.parse().ok());
+    if status.is_some_and(is_wrong_status) {
+        return line.replacen(ERROR, &format!(r#""reply":{{"type":"wrong_answer"}},{ERROR}"#), 1);
+    }
+    line.to_owned()
 }
 
 #[cfg(test)]

@@ -282,3 +282,17 @@ fn a_saved_schedule_becomes_an_experiment_of_today() {
     assert_eq!(schedule::converted("found-1.yaml", new.to_owned()), new);
     assert_eq!(schedule::converted("mine.yaml", old.to_owned()), old);
 }
+
+#[test]
+fn a_wrong_answer_in_an_earlier_history_is_marked() {
+    let at = r#""client":"c","id":1,"at":{"mono_us":1,"wall_us":1}"#;
+    let invoke = format!(r#"{{"kind":"invoke",{at},"process":0,"op":{{"type":"http_probe","target":"t"}}}}"#);
+    for (error, expected) in [("status 404 `gone`", true), ("status 503", false), (r#"\"error\":\"status 404"#, false)]
+    {
+        let text = format!("{invoke}\n{{\"kind\":\"complete\",{at},\"outcome\":\"failed\",\"error\":\"{error}\"}}\n");
+        for format in [Format::EarlySchema3, Format::LateSchema3] {
+            let history = gauntlet_histories::history::History::parse(&format.history(&text)).unwrap();
+            assert_eq!(history.attempts[0].is_wrong_answer(), expected, "{error}");
+        }
+    }
+}

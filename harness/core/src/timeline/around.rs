@@ -134,6 +134,7 @@ fn describe_reply(reply: &Reply) -> String {
         Reply::Ack => "confirmed".to_owned(),
         Reply::Floor { floor } => format!("acknowledged up to {floor}"),
         Reply::Interrupted => "the connection was interrupted".to_owned(),
+        Reply::WrongAnswer => "a wrong answer".to_owned(),
         Reply::JobSubmit { job } => format!("job {}", shortened(job)),
         Reply::WriteRecord { id } => format!("record {}", shortened(id)),
         Reply::ReadRecord { found: Some(found) } => shortened(found),

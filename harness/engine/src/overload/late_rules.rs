@@ -91,6 +91,7 @@ mod tests {
         };
         for (why, finding, second, expected) in [
             ("amid the failures", failed(), 22, true),
+            ("wrong answers", slowness::ruled_out_if(true, failed()), 22, false),
             ("before the failures", failed(), 25, false),
             ("within the limit without it", away(9), 23, true),
             ("too long also without it", away(10), 23, false),

@@ -29,6 +29,10 @@ impl Attempt {
         self.outcome == Outcome::Ok
     }
 
+    pub fn is_wrong_answer(&self) -> bool {
+        self.reply == Some(Reply::WrongAnswer)
+    }
+
     /// The wall-clock time at which the attempt completed, or at which it began if it never completed.
     pub fn ended_us(&self) -> u64 {
         self.completed.unwrap_or(self.invoked).wall_us

@@ -17,6 +17,6 @@ mod step;
 
 pub use group::OperationGroup;
 pub use log::{Attempt, History, ParseError};
-pub use record::{Dump, Entry, JobRun, Observation, Operation, Outcome, Reply, Stamp};
+pub use record::{Dump, Entry, JobRun, Observation, Operation, Outcome, Reply, Stamp, is_wrong_status};
 pub use slot::{SLOTS, slot_of};
 pub use step::Step;

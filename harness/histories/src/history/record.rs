@@ -74,7 +74,7 @@ impl Operation {
     }
 }
 
-/// The system's response to a successful operation.
+/// The system's response to an operation. A failed one has none, [`Self::Interrupted`] or [`Self::WrongAnswer`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Reply {
@@ -137,6 +137,9 @@ pub enum Reply {
     Gone,
     /// The server closed the connection before responding.
     Interrupted,
+    /// The server refused the request for what it is, or answered with something else than was asked for. No delay
+    /// explains that, unlike a timeout or a 503.
+    WrongAnswer,
     HttpProbe {
         status: u16,
     },
@@ -162,6 +165,12 @@ impl Reply {
             _ => None,
         }
     }
+}
+
+/// Whether an HTTP status that a client did not want is a [`Reply::WrongAnswer`], as 404, 401 or a redirect is. A slow
+/// server causes the others.
+pub fn is_wrong_status(status: u16) -> bool {
+    !matches!(status, 408 | 425 | 429 | 499..)
 }
 
 /// How an operation ended, as far as its client can know.

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
     use gauntlet_core::Event;
 
-    const INTERRUPTED: &str = r#"{"schema":4,"at_ms":5,"event":"interrupted"}"#;
+    const INTERRUPTED: &str = r#"{"schema":5,"at_ms":5,"event":"interrupted"}"#;
 
     fn shell(script: &str) -> Command {
         let mut command = Command::new("sh");

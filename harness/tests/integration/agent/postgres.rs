@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use super::{AGENT, PROGRAM, assert_changes_kept};
+use super::{AGENT, PROGRAM, assert_changes_kept, await_wrong_answer};
 use gauntlet_core::dataset::tables::TablesDump;
 use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Conclusion, registers, transfers};
@@ -24,6 +24,7 @@ fn killed_database_keeps_committed_writes() {
     let report = check(&history, NEEDS);
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     assert!(report.failed + report.unknown > 0, "no operation failed while the server was down");
+    assert!(!history.attempts.iter().any(|attempt| attempt.is_wrong_answer()), "a restart only takes time");
     assert_changes_kept(&history);
     assert_eq!(registers::check(&history, 10).conclude(), Conclusion::Clean);
     assert_eq!(transfers::check(&history, 10).conclude(), Conclusion::Clean);
@@ -53,6 +54,20 @@ fn reinitialized_database_is_detected() {
     let report = check(&client.verified_history(), NEEDS);
     assert!(report.plain.lost >= 100, "{report:?}");
     assert!(report.insufficient.is_empty(), "{report:?}");
+}
+
+fn a_refused_statement_or_login_is_a_wrong_answer() {
+    require(&["pg_ctlcluster"]);
+    let server = Server::start();
+    let client = AGENT.client("postgres", &server.env(), json!({}));
+    client.await_ok(10, Duration::from_secs(20));
+    server.query("ALTER TABLE gauntlet_accounts RENAME balance TO amount");
+    await_wrong_answer(&client, "balance");
+    server.query(
+        "ALTER ROLE CURRENT_USER NOLOGIN; COMMIT;
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = current_user AND pid <> pg_backend_pid()",
+    );
+    await_wrong_answer(&client, "not permitted to log in");
 }
 
 /// Runs one of PostgreSQL's programs, or the agent, against a server.
@@ -99,6 +114,7 @@ pub fn tests() -> Vec<live_test::Test> {
         killed_database_keeps_committed_writes,
         reinitialized_database_is_detected,
         partial_transfer_is_detected,
+        a_refused_statement_or_login_is_a_wrong_answer,
         dataset_is_wiped_and_restored_unchanged,
         disabled_wal_archiving_is_reported,
     ]

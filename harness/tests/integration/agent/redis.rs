@@ -3,7 +3,7 @@
 use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
-use super::{AGENT, assert_changes_kept};
+use super::{AGENT, assert_changes_kept, await_wrong_answer};
 use gauntlet_histories::checkers::availability;
 use gauntlet_histories::checkers::shared::{self, Consistency};
 use gauntlet_histories::checkers::writes::{Needs, check};
@@ -29,6 +29,7 @@ fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
     let report = check(&history, NEEDS);
     assert_eq!(report.waited.lost, 0, "{report:?}");
     assert!(report.phantoms.is_empty() && report.insufficient.is_empty(), "{report:?}");
+    assert!(!history.attempts.iter().any(|attempt| attempt.is_wrong_answer()), "a failover only takes time");
     let from = history.attempts[0].invoked.wall_us;
     let to = history.attempts.last().unwrap().invoked.wall_us;
     let availability = availability::check(&history, from, to, 100, |_| true);
@@ -172,8 +173,21 @@ fn unreadable_final_state_is_not_data_loss() {
     assert!(matches!(report.insufficient[..], [Shortfall::NotReadToEnd { .. }, ..]), "{report:?}");
 }
 
+fn a_refused_command_or_login_is_a_wrong_answer() {
+    require(&["redis-server", "redis-cli"]);
+    let redis = Single::start();
+    let client = AGENT.client("redis", &redis.env(), json!({}));
+    client.await_ok(10, Duration::from_secs(20));
+    redis.cli(&["ACL", "SETUSER", "default", "-set"]);
+    await_wrong_answer(&client, "no permissions");
+    redis.cli(&["ACL", "SETUSER", "default", "resetpass", ">another"]);
+    redis.cli(&["--pass", "another", "CLIENT", "KILL", "TYPE", "normal"]);
+    await_wrong_answer(&client, "uthentication");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
+        a_refused_command_or_login_is_a_wrong_answer,
         #[slow]
         failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard,
         #[slow]

@@ -102,10 +102,10 @@ fn events(lines: &str) -> Value {
 }
 
 fn a_recorded_run_matches_the_published_schema() {
-    let more = r#"{"schema":4,"at_ms":5,"event":"interrupted"}
-{"schema":4,"at_ms":5,"event":"waiting","what":"a","last_seen":"b","waited_ms":1,"deadline_ms":2}
-{"schema":4,"at_ms":5,"event":"action","action":{"kind":"eviction","namespace":"n","pod":"p","granted":true},"field of a later version":1}
-{"schema":4,"at_ms":5,"event":"error","stage":"cluster","message":"m","hints":[]}
+    let more = r#"{"schema":5,"at_ms":5,"event":"interrupted"}
+{"schema":5,"at_ms":5,"event":"waiting","what":"a","last_seen":"b","waited_ms":1,"deadline_ms":2}
+{"schema":5,"at_ms":5,"event":"action","action":{"kind":"eviction","namespace":"n","pod":"p","granted":true},"field of a later version":1}
+{"schema":5,"at_ms":5,"event":"error","stage":"cluster","message":"m","hints":[]}
 "#;
     let recorded: String = records().iter().map(|record| record.to_line().unwrap() + "\n").collect();
     let seen = events(&format!("{recorded}{more}"));
@@ -114,11 +114,11 @@ fn a_recorded_run_matches_the_published_schema() {
 }
 
 fn invalid_events_do_not_match_the_schema() {
-    let lines = r#"{"schema":4,"at_ms":5,"event":"no-such-event"}
+    let lines = r#"{"schema":5,"at_ms":5,"event":"no-such-event"}
 {"schema":2,"at_ms":5,"event":"interrupted"}
-{"schema":4,"event":"interrupted"}
-{"schema":4,"at_ms":5,"event":"action"}
-{"schema":4,"at_ms":"now","event":"interrupted"}
+{"schema":5,"event":"interrupted"}
+{"schema":5,"at_ms":5,"event":"action"}
+{"schema":5,"at_ms":"now","event":"interrupted"}
 "#;
     let seen = events(lines);
     assert_eq!(seen["wrong"], serde_json::json!([0, 1, 2, 3, 4]));

@@ -228,3 +228,10 @@ async fn a_template_that_does_not_work_is_named_with_its_request_and_response_an
         assert!(expected.iter().all(|part| error.contains(part)) && !error.contains("secret-"), "{error}");
     }
 }
+
+#[tokio::test]
+async fn a_write_that_is_refused_with_401_is_a_wrong_answer() {
+    let history = history(json!({"list": null}), |notes| notes.logins += 1, 40).await.unwrap();
+    let failed: Vec<&Attempt> = history.attempts.iter().filter(|attempt| !attempt.is_ok()).collect();
+    assert!(!failed.is_empty() && failed.iter().all(|attempt| attempt.is_wrong_answer()), "{failed:?}");
+}

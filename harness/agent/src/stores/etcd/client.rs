@@ -152,6 +152,7 @@ fn completion<T>(answer: Result<T, Failure>, reply: impl FnOnce(T) -> Reply) -> 
     match answer {
         Ok(answer) => Completion::ok(reply(answer)),
         Err(Failure::Refused(why)) => Completion::failed(why),
+        Err(Failure::Wrong(why)) => Completion::failed(why).wrong_if(true),
         Err(Failure::Unknown(why)) => Completion::unknown(why),
     }
 }

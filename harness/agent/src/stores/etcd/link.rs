@@ -39,6 +39,9 @@ pub enum Failure {
     /// The request definitely had no effect.
     #[error("{0}")]
     Refused(String),
+    /// The server refused the request for what it is, such as one without permission. It had no effect.
+    #[error("{0}")]
+    Wrong(String),
     /// The request may have taken effect, or still may.
     #[error("{0}")]
     Unknown(String),
@@ -197,7 +200,10 @@ impl EtcdLink {
         let Some(password) = self.credentials.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
         let credentials = json!({"name": self.credentials.user.as_deref().unwrap_or("root"), "password": password});
         let answer = self.send(member, "auth/authenticate", &credentials, None).await;
-        let Authenticated { token } = answer.map_err(|why| Failure::Refused(format!("cannot log in: {why}")))?;
+        let Authenticated { token } = answer.map_err(|failure| match failure {
+            Failure::Wrong(why) => Failure::Wrong(format!("cannot log in: {why}")),
+            Failure::Refused(why) | Failure::Unknown(why) => Failure::Refused(format!("cannot log in: {why}")),
+        })?;
         self.tokens.lock().insert(self.endpoint(member), token.clone());
         Ok(Some(token))
     }
@@ -206,7 +212,7 @@ impl EtcdLink {
     /// client's authentication token, the request is sent again with a new token, as etcd's own client does.
     async fn post<T: DeserializeOwned>(&self, member: usize, path: &str, body: &Value) -> Result<T, Failure> {
         match self.send(member, path, body, self.token(member).await?).await {
-            Err(Failure::Refused(why)) if why.contains("invalid auth token") => {}
+            Err(Failure::Wrong(why)) if why.contains("invalid auth token") => {}
             answer => return answer,
         }
         self.tokens.lock().remove(&self.endpoint(member));
@@ -237,8 +243,11 @@ impl EtcdLink {
                 .map_err(|error| Failure::Unknown(format!("invalid response from etcd: {error}")));
         }
         let why = format!("{endpoint} answers with {status}: {}", text.trim());
-        let had_no_effect = status.is_client_error() && !CANCELLED.contains(&status.as_u16());
-        Err(if had_no_effect { Failure::Refused(why) } else { Failure::Unknown(why) })
+        match status.as_u16() {
+            400 | 401 | 403 => Err(Failure::Wrong(why)),
+            code @ 400..500 if !CANCELLED.contains(&code) => Err(Failure::Refused(why)),
+            _ => Err(Failure::Unknown(why)),
+        }
     }
 
     /// Tries each member in turn until one succeeds.

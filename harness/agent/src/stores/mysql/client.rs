@@ -19,6 +19,7 @@ use super::link::Server;
 use crate::client::changed_keys::{self, Keys};
 use crate::client::read_back::{self, Values};
 use crate::client::recorder::{Completion, Recorder};
+use crate::client::wrong_answer::is_wrong_answer;
 use crate::client::{Client, Config, Workers};
 use crate::lifecycle;
 
@@ -116,7 +117,7 @@ impl MysqlClient {
             Some(connection) => connection,
             None => match self.server.connect().await {
                 Ok(connection) => connection,
-                Err(error) => return Completion::failed(error.to_string()),
+                Err(error) => return Completion::failed(error.to_string()).wrong_if(is_wrong_answer(error.as_ref())),
             },
         };
         match timeout(self.op_timeout, connection.query(statement)).await {
@@ -130,9 +131,9 @@ impl MysqlClient {
                     // whether new rows persist.
                     let _ = timeout(self.op_timeout, self.create_table()).await;
                 }
-                Completion::failed(error.to_string())
+                Completion::failed(error.to_string()).wrong_if(is_wrong_answer(&error))
             }
-            Ok(Err(error)) => Completion::unknown(error.to_string()),
+            Ok(Err(error)) => Completion::unknown(error.to_string()).wrong_if(is_wrong_answer(&error)),
             Err(_) => Completion::unknown("the server gave no answer in time"),
         }
     }

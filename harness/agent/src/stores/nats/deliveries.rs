@@ -164,7 +164,7 @@ impl Route {
             };
             let completion = match delivered {
                 Ok(()) => Completion::ok(Reply::WriteAndRead),
-                Err(error) => Completion::failed(format!("{error:#}")),
+                Err(error) => Completion::failed_with(error),
             };
             recorder.complete(id, completion)?;
             sleep(client.pause).await;

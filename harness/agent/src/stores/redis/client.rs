@@ -203,7 +203,7 @@ impl Writer {
         if let Err(error) = self.connect(node).await {
             self.client.router.mark_stale();
             // Connecting failed, so the write was never sent.
-            return Attempt::Done(Completion::failed(format!("{error:#}")));
+            return Attempt::Done(Completion::failed_with(error));
         }
         let Some((_, connection)) = &mut self.connection else {
             return Attempt::Done(Completion::failed("no connection"));

@@ -37,7 +37,7 @@ impl<'a> RedisKeys<'a> {
     async fn attempt(&mut self, node: String, key: &str, step: &Step) -> Attempt {
         let mut connection = match self.connection(&node).await {
             Ok(connection) => connection,
-            Err(error) => return Attempt::Done(Completion::failed(format!("{error:#}"))),
+            Err(error) => return Attempt::Done(Completion::failed_with(error)),
         };
         let mut command = redis::cmd(match step {
             Step::Read => "GET",

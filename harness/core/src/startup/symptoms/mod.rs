@@ -75,7 +75,7 @@ impl Answer {
         let output = message.split_once(" probe failed:").map_or(message, |(_, output)| output).to_lowercase();
         match phrases::http_status(&output) {
             Some(401 | 403) => Self::Denied,
-            Some(status) if crate::checks::slowness::is_wrong_status(status) => Self::WrongRequest,
+            Some(status) if status >= 400 && gauntlet_histories::history::is_wrong_status(status) => Self::WrongRequest,
             Some(400..500 | 502..=504) => Self::NotYet,
             Some(_) => Self::Unhealthy,
             // The message may quote a URL or a command, whose words say nothing about the answer.

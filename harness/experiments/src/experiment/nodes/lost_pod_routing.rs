@@ -7,12 +7,11 @@ use gauntlet_clients::{Fleet, Histories, now_us};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::checks::answers::why_late;
-use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
-use gauntlet_core::checks::slowness::{is_wrong_answer, ruled_out_if};
+use gauntlet_core::checks::slowness::failed_requests;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::timeline::typical_failure;
-use gauntlet_core::{Check, CheckResult, Finding, Situation, Subject, built_in_check};
+use gauntlet_core::{Check, CheckResult, Situation, Subject, built_in_check};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, OperationGroup};
@@ -108,10 +107,7 @@ impl LostPodsAvoided {
         let of = attempts.len() as u64;
         let failed = attempts.iter().filter(|attempt| !attempt.is_ok()).count() as u64;
         let is_too_much = is_too_much(failed, of)?;
-        let finding =
-            Finding::from(FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false });
-        let wrong = attempts.iter().filter(|attempt| is_wrong_answer(attempt)).count() as u64;
-        let finding = ruled_out_if(self::is_too_much(wrong, of) == Some(true), finding);
+        let finding = failed_requests(&attempts, FAILED_PERCENT);
         let median_failure = attempts.iter().filter(|attempt| !attempt.is_ok()).nth(failed as usize / 2);
         let median_failure_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
@@ -164,7 +160,7 @@ fn spread_endpoints(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapsh
 mod tests {
     use super::*;
     use gauntlet_histories::checkers::testing;
-    use gauntlet_histories::history::{Operation, Outcome};
+    use gauntlet_histories::history::{Operation, Outcome, Reply};
     use serde_json::json;
     use std::sync::Arc;
 
@@ -184,9 +180,11 @@ mod tests {
 
     #[test]
     fn timeouts_are_blamed_on_the_machine_only_if_all_workers_together_fell_behind() {
-        for (every_us, expected) in
-            [(51_000, gauntlet_core::Outcome::Failed), (300_000, gauntlet_core::Outcome::Inconclusive)]
-        {
+        for (every_us, reply, expected) in [
+            (51_000, None, gauntlet_core::Outcome::Failed),
+            (300_000, None, gauntlet_core::Outcome::Inconclusive),
+            (300_000, Some(Reply::WrongAnswer), gauntlet_core::Outcome::Failed),
+        ] {
             let request = |index: u64| {
                 let begin_us = index * every_us;
                 let outcome = if index.is_multiple_of(6) { Outcome::Unknown } else { Outcome::Ok };
@@ -194,7 +192,13 @@ mod tests {
                 Attempt {
                     process: u32::from(index.is_multiple_of(2)),
                     group: Some(OperationGroup::Service("web".to_owned())),
-                    ..testing::attempt(probe, begin_us, Some(begin_us + 3_000_000), outcome, None)
+                    ..testing::attempt(
+                        probe,
+                        begin_us,
+                        Some(begin_us + 3_000_000),
+                        outcome,
+                        reply.clone().filter(|_| outcome != Outcome::Ok),
+                    )
                 }
             };
             let history = History { attempts: (0..300).map(request).collect(), observations: vec![] };
@@ -204,7 +208,9 @@ mod tests {
                 window: TimeWindow { from_us: 0, to_us: u64::MAX },
                 rate: None,
             };
-            assert_eq!(avoided.check(Some(&history)).unwrap().outcome, expected, "{every_us}");
+            let result = avoided.check(Some(&history)).unwrap();
+            assert_eq!(result.outcome, expected, "{every_us}");
+            assert_eq!(gauntlet_core::checks::slowness::may_explain(&result), reply.is_none());
         }
     }
 

@@ -8,6 +8,7 @@ use tokio_postgres::{Client as Connection, Error, SimpleQueryMessage};
 
 use super::PostgresClient;
 use crate::client::recorder::Completion;
+use crate::client::wrong_answer::is_wrong_answer;
 use crate::stores::postgres::link::with_cause;
 
 pub struct Session<'a> {
@@ -48,7 +49,7 @@ impl<'a> Session<'a> {
                 self.has_logged_in = true;
                 Ok(connection)
             }
-            Ok(Err(error)) => Err(Completion::failed(with_cause(error).to_string())),
+            Ok(Err(error)) => Err(failed(error)),
             Err(_) => Err(Completion::failed("the server does not answer")),
         }
     }
@@ -74,7 +75,7 @@ impl<'a> Session<'a> {
                 if error.code() != Some(&SqlState::READ_ONLY_SQL_TRANSACTION) {
                     self.connection = Some(connection);
                 }
-                Completion::failed(with_cause(error).to_string())
+                failed(error)
             }
             Ok(Err(error)) => Completion::unknown(with_cause(error).to_string()),
             Err(_) => Completion::unknown("the server gave no answer in time"),
@@ -85,6 +86,11 @@ impl<'a> Session<'a> {
     pub fn renew(&mut self) {
         self.connection = None;
     }
+}
+
+fn failed(error: Error) -> Completion {
+    let is_wrong = is_wrong_answer(&error);
+    Completion::failed(with_cause(error).to_string()).wrong_if(is_wrong)
 }
 
 /// The first column of each row.
