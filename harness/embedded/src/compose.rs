@@ -64,6 +64,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     let mut parts = Parts::default();
     let control_plane = start_control_plane(config, &network, &server_url, &mut parts).await?;
     let store = parts.watch(&control_plane.client, config.kubernetes.minor()).await?;
+    parts.meanwhile(readiness::system_namespaces(&store)).await?;
     let (catalogue, pulls) = catalogue(config)?;
     let nodes =
         Nodes::new(config, Arc::new(control_plane.client.clone()), store.clone(), network.clone(), catalogue.clone())?;
@@ -89,7 +90,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     );
     parts.add("network", run_network(network.clone(), store.clone(), delays(config), shutdown.clone()));
     let outage = Arc::new(Outage {
-        control_plane,
+        control_plane: control_plane.clone(),
         port,
         network: network.namespace().clone(),
         agent: nodes.agent().clone(),
@@ -103,11 +104,12 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     parts.add("admin socket", always_ok(admin));
     parts.add("pulls", pulls);
     parts.add("nodes", nodes.run(shutdown));
+    parts.meanwhile(control_plane.start_controllers()).await??;
     parts.meanwhile(readiness::wait(&store, info.nodes.len())).await?;
     Ok((info, parts))
 }
 
-/// Starts the control plane, and writes the administrator's kubeconfig.
+/// Starts the API server, and writes the administrator's kubeconfig.
 async fn start_control_plane(
     config: &Config,
     network: &ClusterNetwork,
@@ -118,7 +120,7 @@ async fn start_control_plane(
     parts.tasks.spawn(async move { ("control plane", died.recv().await.map_or(Ok(()), Err)) });
     let kubeconfig = control_plane.pki.kubeconfig(&config.id, server, "kubernetes-admin", Some(ADMINISTRATORS))?;
     write_whole(&config.paths().kubeconfig(), config.file_mode(), &format!("{kubeconfig:#}\n"))?;
-    parts.meanwhile(control_plane.start()).await??;
+    parts.meanwhile(control_plane.start_api()).await??;
     Ok(Arc::new(control_plane))
 }
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use embedded_apimachinery::resource::{API_SERVICES, CONFIG_MAPS, NODES, SERVICE_ACCOUNTS};
+use embedded_apimachinery::resource::{API_SERVICES, CONFIG_MAPS, NAMESPACES, NODES, SERVICE_ACCOUNTS};
 use embedded_apimachinery::{Store, object};
 use serde_json::Value;
 
@@ -14,6 +14,12 @@ const NOT_READY: &str = "node.kubernetes.io/not-ready";
 
 /// The interval at which a slow start logs what it waits for.
 const LOG_INTERVAL: Duration = Duration::from_secs(20);
+
+/// Waits until the API server has created the namespaces in which the cluster's own objects lie.
+pub(crate) async fn system_namespaces(store: &Store) {
+    let names = ["default", "kube-system", "kube-node-lease"];
+    store.until(&[NAMESPACES], |objects| names.iter().all(|name| objects.get(&NAMESPACES, "", name).is_some())).await;
+}
 
 /// Waits until a cluster with this many nodes can run pods. There is no timeout here: the launcher enforces the
 /// deadline.

@@ -41,9 +41,10 @@ impl Client {
         Self::new(self.kube.clone(), manager)
     }
 
-    /// Whether the API server is ready for requests.
-    pub async fn is_ready(&self) -> bool {
-        self.send(Method::GET, "/readyz", None).await.is_ok()
+    /// Whether the API server is ready for requests. The checks in `excluded` need not pass.
+    pub async fn is_ready(&self, excluded: &[&str]) -> bool {
+        let query: Vec<String> = excluded.iter().map(|check| format!("exclude={check}")).collect();
+        self.send(Method::GET, &format!("/readyz?{}", query.join("&")), None).await.is_ok()
     }
 
     /// Watches a resource and keeps its objects in `store` up to date. Never returns. Signals `listed` once the initial

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 
 use super::pki::{ADMINISTRATORS, Pki};
 use super::program::{Environment, Isolation, Program};
-use super::{client, flags, start_api};
+use super::{await_ready, client, flags, start_api};
 use crate::config::Programs;
 use crate::error::{Doing, Error, Result};
 use crate::protocol::{LONE, SUBCOMMAND};
@@ -96,7 +96,9 @@ async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
     let etcd = Program::new("etcd", etcd, flags::etcd(), &environment);
     let api_server = Program::new("kube-apiserver", api_server, flags::lone_api_server(at), &environment);
     let run = async {
-        start_api(&etcd, &api_server, directory.path(), &client(kubeconfig).await?).await?;
+        let client = client(kubeconfig).await?;
+        start_api(&etcd, &api_server, directory.path()).await?;
+        await_ready(&client, &[]).await;
         answer(Ok(path));
         std::future::pending().await
     };

@@ -47,6 +47,11 @@ const API_NAMES: [&str; 6] = [
 /// The interval between checks whether a program has started. Neither a socket nor `/readyz` can be watched.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The API server begins to create its roles and priority classes a second after it has begun to serve. An
+/// administrator needs neither.
+const LATE_CHECKS: [&str; 2] =
+    ["poststarthook/rbac/bootstrap-roles", "poststarthook/scheduling/bootstrap-system-priority-classes"];
+
 /// The control plane of a cluster.
 pub(crate) struct ControlPlane {
     pub pki: Pki,
@@ -92,10 +97,18 @@ impl ControlPlane {
         Ok((control_plane, died))
     }
 
-    /// Starts each program that is not running yet, and returns once the API server is ready. There is no timeout, so
-    /// the caller must apply one.
-    pub async fn start(&self) -> Result<()> {
-        start_api(&self.etcd, &self.api_server, &self.directory, &self.client).await?;
+    /// Starts etcd and the API server unless they run, and returns once an administrator can use the API. There is no
+    /// timeout, so the caller must apply one.
+    pub async fn start_api(&self) -> Result<()> {
+        start_api(&self.etcd, &self.api_server, &self.directory).await?;
+        await_ready(&self.client, &LATE_CHECKS).await;
+        Ok(())
+    }
+
+    /// Starts the controller manager and the scheduler unless they run, once the API server is ready. There is no
+    /// timeout.
+    pub async fn start_controllers(&self) -> Result<()> {
+        await_ready(&self.client, &[]).await;
         // If these started before the API server, they would pause for a second or more after their first failed
         // request.
         self.controller_manager.start().await?;
@@ -103,16 +116,18 @@ impl ControlPlane {
     }
 }
 
-async fn start_api(etcd: &Program, api_server: &Program, directory: &Path, client: &Client) -> Result<()> {
+async fn start_api(etcd: &Program, api_server: &Program, directory: &Path) -> Result<()> {
     etcd.start().await?;
     while !directory.join(flags::ETCD_SOCKET).exists() {
         tokio::time::sleep(CHECK_INTERVAL / 5).await;
     }
-    api_server.start().await?;
-    while !client.is_ready().await {
+    api_server.start().await
+}
+
+async fn await_ready(client: &Client, excluded: &[&str]) {
+    while !client.is_ready(excluded).await {
         tokio::time::sleep(CHECK_INTERVAL).await;
     }
-    Ok(())
 }
 
 async fn client(kubeconfig: Value) -> Result<Client> {

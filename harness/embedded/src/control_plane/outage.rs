@@ -53,7 +53,8 @@ impl ControlPlaneFaults for Outage {
     async fn start_api(&self) -> Result<(), String> {
         let mut without_api = self.without_api.lock().await;
         self.port.open(&self.network).await.map_err(|error| format!("cannot open the API server's port: {error}"))?;
-        self.control_plane.start().await.map_err(|error| error.to_string())?;
+        self.control_plane.start_api().await.map_err(|error| error.to_string())?;
+        self.control_plane.start_controllers().await.map_err(|error| error.to_string())?;
         for node in std::mem::take(&mut *without_api) {
             if self.agent.power(&node)?.phase() == Phase::Disconnected {
                 self.agent.return_node(&node).await?;

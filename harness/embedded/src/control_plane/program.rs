@@ -95,9 +95,8 @@ impl Program {
         };
         // Clear the environment, so that the user's proxy variables and other settings have no effect.
         command.env_clear().envs(ETCD_VARIABLES);
-        // Collecting garbage less often shortens the start. A lone API server is short-lived, and may use more memory.
-        let is_lone = matches!(self.environment.isolation, Isolation::Sandbox { .. });
-        command.env("GOGC", if is_lone { "400" } else { "200" });
+        // Collecting garbage less often shortens the start.
+        command.env("GOGC", "400");
         command.arg0(self.name).args(&self.flags).current_dir(&self.environment.directory).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         // SAFETY: between fork and exec the closure makes one system call, and neither allocates nor locks.
