@@ -11,7 +11,7 @@ pub mod load;
 pub mod pace;
 pub mod replicas;
 pub mod scale_down;
-mod target;
+pub mod target;
 pub mod thresholds;
 
 pub use scale_down::SCALED_DOWN;

@@ -7,7 +7,7 @@ mod promises;
 use crate::certificate::section::Renewal;
 use crate::drain::member_down::replicated_sets;
 use crate::experiment::file;
-use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target};
+use crate::schedule::{Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target, WorkloadSet};
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_core::contract::OverlayContract;
@@ -68,7 +68,8 @@ impl BuiltIn {
     /// The faults after which pods may end up on other nodes of a shared cluster. After the loss of all stores or of a
     /// zone, pods return to their original nodes, so those faults are left out.
     fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
-        let pods_return_to_their_nodes = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
+        let pods_return_to_their_nodes =
+            self.has(Placeholder::Workloads(WorkloadSet::DurableStores)) || self.has(Placeholder::BusiestZone);
         self.entries.iter().flat_map(Schedule::faults).filter(move |_| !pods_return_to_their_nodes)
     }
 
@@ -131,10 +132,12 @@ impl Scenario for BuiltIn {
     }
 
     fn awaits_answers(&self, deployment: OverlayContract<'_>) -> bool {
+        let fills_volumes =
+            self.entries.iter().flat_map(Schedule::set_ups).any(|set_up| set_up == SetUp::SeparateVolumes);
         let may_be_replicated = |protocol: &str| survey::may_be_replicated(deployment, Some(protocol));
         (!self.listed.needs_contract && self.protocols().any(may_be_replicated))
             || (self.has(Placeholder::MemberAndNode) && survey::may_be_replicated(deployment, None))
-            || (self.has(Placeholder::EachWithVolumes) && survey::may_appear(deployment))
+            || (fills_volumes && survey::may_appear(deployment))
     }
 
     fn section(&self) -> Option<Section> {

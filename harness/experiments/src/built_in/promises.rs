@@ -9,7 +9,7 @@ use crate::experiment::checks::drains;
 use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::long_running_pods::has_long_running_pods;
-use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
+use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule, WorkloadSet};
 use gauntlet_core::built_in_check;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::reference::Ref;
@@ -56,8 +56,8 @@ pub fn of<'a>(deployment: OverlayContract<'a>, entry: &Schedule) -> Promises<'a>
             deployment.workloads().find(|workload| workload.kind == WorkloadKind::Deployment).ok_or(NoDeployment)?;
             Ok(vec![])
         }
-        (_, Some(Placeholder::DurableStores)) => of_durable_stores(deployment),
-        (_, Some(Placeholder::Workers)) => of_workers(deployment),
+        (_, Some(Placeholder::Workloads(WorkloadSet::DurableStores))) => of_durable_stores(deployment),
+        (_, Some(Placeholder::Workloads(WorkloadSet::Workers))) => of_workers(deployment),
         (_, Some(Placeholder::BusiestZone)) => of_zones(deployment),
         _ if entry.has(ExperimentCheck::QuorumDuringRollout) => of_rollouts(deployment),
         _ => has_long_running_pods(deployment).map(|()| vec![]),

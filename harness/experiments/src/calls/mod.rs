@@ -21,9 +21,6 @@ use std::collections::BTreeSet;
 
 findings! {
     pub NoDependencies = "no-dependencies" => "no workload that runs its real program is known to call another one";
-    OnlyProbes = "only-probes"
-        => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
-        contract, or --get URL, to test that requests succeed again";
 }
 
 /// Checks that the deployment has workloads that could depend on each other.
@@ -81,20 +78,6 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_testable), &ctx.workloads);
     Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
-}
-
-/// The groups of dependencies that can fail together. If there are no dependencies, the scenario is skipped.
-///
-/// # Errors
-/// As [`find`].
-pub async fn groups(ctx: &ScenarioContext) -> Result<Vec<Vec<Dependency>>, Error> {
-    let found = find(ctx).await?;
-    if found.is_empty() {
-        ctx.inapplicable(NoDependencies);
-    } else if !has_real_requests(ctx) {
-        ctx.remark(OnlyProbes);
-    }
-    Ok(edges::independent(&found))
 }
 
 /// The dependency's ports. If it names none, all ports of its callee.

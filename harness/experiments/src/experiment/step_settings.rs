@@ -1,7 +1,7 @@
 //! The settings of one step: how results describe it, and which limits apply.
 
 use crate::eviction::EMPTY_WITHIN;
-use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, without_namespace};
+use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, WorkloadSet, without_namespace};
 use gauntlet_clients::StatedLimits;
 use gauntlet_core::Situation;
 use gauntlet_core::contract::OverlayContract;
@@ -101,8 +101,8 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
     Some(match (fault, placeholder) {
         (Fault::ExhaustPdbs, _) => DRAINED,
         (_, Some(Placeholder::MemberAndNode)) => MEMBER_DOWN,
-        (Fault::Kill(_), Some(Placeholder::Serving)) => Situation::PodsKilled,
-        (Fault::Kill(_), Some(Placeholder::EachApplication)) => Situation::described(
+        (Fault::Kill(_), Some(Placeholder::Workloads(WorkloadSet::All))) => Situation::PodsKilled,
+        (Fault::Kill(_), Some(Placeholder::Workloads(WorkloadSet::EachApplication))) => Situation::described(
             "crashes",
             format!("while {} crashes", names()),
             format!("after crashes of {}", names()),

@@ -66,7 +66,8 @@ macro_rules! faults {
                 })
             }
 
-            fn own_targets(&self) -> Option<&Targets> {
+            /// The targets that the fault hits, without the other side of a partition.
+            pub fn own_targets(&self) -> Option<&Targets> {
                 match self {
                     $(Self::$name $(($settings))? => None $(.or($settings.targets()))?,)+
                 }

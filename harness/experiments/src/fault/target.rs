@@ -54,6 +54,22 @@ impl Target {
         }
     }
 
+    /// The same role in this workload. A target without a workload stays as it is.
+    #[must_use]
+    pub fn of_workload(&self, name: &str) -> Self {
+        let role = match self {
+            Self::One(_) => Self::One,
+            Self::All(_) => Self::All,
+            Self::Majority(_) => Self::Majority,
+            Self::Primary(_) => Self::Primary,
+            Self::Replica(_) => Self::Replica,
+            Self::Each(_) => Self::Each,
+            Self::MostSentinels(_) => Self::MostSentinels,
+            Self::SamePod(_) | Self::Pod(_) | Self::Node(_) => return self.clone(),
+        };
+        role(name.to_owned())
+    }
+
     /// `NAME`, or `NAMESPACE/NAME`.
     pub fn workload(&self) -> Option<&str> {
         match self {

@@ -26,6 +26,8 @@ mod needs;
 mod order;
 mod placeholder;
 mod printing;
+#[cfg(test)]
+mod selector_tests;
 mod set_up;
 mod step;
 mod subject;
@@ -39,7 +41,7 @@ pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check}
 pub use impact::Impact;
 pub use loss::Loss;
 pub use needs::Needs;
-pub use placeholder::Placeholder;
+pub use placeholder::{EACH, Placeholder, WorkloadSet};
 pub use printing::print;
 pub use set_up::SetUp;
 pub use step::{Limits, Step};

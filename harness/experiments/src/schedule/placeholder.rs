@@ -4,97 +4,138 @@
 use super::step::Step;
 use super::subject::STORE;
 use super::timing::Condition;
-use crate::fault::{Calls, Fault};
-use crate::fault::{Target, Targets};
+use crate::fault::{Calls, Fault, Target, Targets};
 
-/// What a step is repeated for. Each variant shows how it is written in a file.
+/// Everything that the fault can hit, at once.
+const ALL: &str = "$all";
+/// Everything that the fault can hit, one after the other.
+pub const EACH: &str = "$each";
+
+const OF_WORKLOADS: [(&str, WorkloadSet); 6] = [
+    (ALL, WorkloadSet::All),
+    (EACH, WorkloadSet::Each),
+    ("$each-application", WorkloadSet::EachApplication),
+    ("$replicated", WorkloadSet::Replicated),
+    ("$workers", WorkloadSet::Workers),
+    ("$durable-stores", WorkloadSet::DurableStores),
+];
+
+const OF_NODES: [(&str, Placeholder); 6] = [
+    (ALL, Placeholder::AllNodes),
+    (EACH, Placeholder::EachNode),
+    ("$each-with-quorum", Placeholder::EachQuorumNode),
+    ("$busiest", Placeholder::BusiestNode),
+    ("$busiest-zone", Placeholder::BusiestZone),
+    ("$other-member", Placeholder::MemberAndNode),
+];
+
+const OF_PODS: [(&str, Placeholder); 1] = [("$member", Placeholder::MemberAndNode)];
+const OF_OBJECTS: [(&str, Placeholder); 2] = [(ALL, Placeholder::AllObjects), (EACH, Placeholder::EachObject)];
+const OF_CALLS: [(&str, Placeholder); 2] = [(ALL, Placeholder::Dependencies), (EACH, Placeholder::Dependencies)];
+
+/// What a step is repeated for. It follows from the name and from its place, such as `node`, and not from the kind of
+/// fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Placeholder {
     /// `{each: WORKLOAD}`
     EachPod(String),
-    /// `kill: $all`
-    Serving,
-    /// `kill: {replica: $all}`
-    Replicas,
-    /// `restart: $all`
-    Rolling,
-    /// `bad-release: {of: $all}`
-    Deployments,
-    /// `$all` in a fault that simulates load
-    Autoscaled,
-    /// `renew-certificate: $all`
-    Certificates,
-    /// `fill-volumes-of: $each`
-    EachWithVolumes,
-    /// `calls: {from: $all, to: $each}`
+    /// A set in the place of a workload, with any role but `replica`.
+    Workloads(WorkloadSet),
+    /// `{replica: SET}`
+    Replicas(WorkloadSet),
+    /// `$all` in the place of a Secret or a CronJob
+    AllObjects,
+    /// `$each` in that place
+    EachObject,
+    /// `$all` or `$each` at an end of `calls`
     Dependencies,
-    /// `$each-application`
-    EachApplication,
-    /// `$replicated`
-    Replicated,
-    /// `$workers`
-    Workers,
-    /// `$durable-stores`
-    DurableStores,
-    /// `{node: $busiest}`
-    BusiestNode,
-    /// `{node: $busiest-zone}`
-    BusiestZone,
-    /// `{node: $each}`
+    AllNodes,
     EachNode,
-    /// `{node: $each-with-quorum}`
     EachQuorumNode,
+    BusiestNode,
+    BusiestZone,
     /// `{pod: $member}` and `{node: $other-member}`
     MemberAndNode,
 }
 
+/// The workloads that a placeholder stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum WorkloadSet {
+    All,
+    Each,
+    EachApplication,
+    Replicated,
+    Workers,
+    DurableStores,
+}
+
+/// Why a placeholder does not fit where it is written.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Misplaced {
+    #[error("`{name}` is no placeholder for {place}; those are {}", known.join(", "))]
+    Unknown { name: String, place: &'static str, known: Vec<&'static str> },
+    #[error("a placeholder is the only target of its fault")]
+    AmongOthers,
+    #[error("`most-sentinels` takes `$store` or the name of a store's workload")]
+    Sentinels,
+    #[error("a partition has its placeholder in `of`")]
+    OtherSide,
+    #[error("the ports of calls to a placeholder are those that are called, so leave out `ports`")]
+    Ports,
+}
+
+/// What `name` stands for among the placeholders of one place. `None` for an ordinary name.
+fn look_up<T: Clone>(name: &str, place: &'static str, known: &[(&'static str, T)]) -> Result<Option<T>, Misplaced> {
+    if !is_placeholder(name) {
+        return Ok(None);
+    }
+    match known.iter().find(|(word, _)| *word == name) {
+        Some((_, meaning)) => Ok(Some(meaning.clone())),
+        None => {
+            let known = known.iter().map(|(word, _)| *word).collect();
+            Err(Misplaced::Unknown { name: name.to_owned(), place, known })
+        }
+    }
+}
+
 impl Placeholder {
     /// # Errors
-    /// The fault has a placeholder that is not valid for it.
-    pub(super) fn of(fault: &Fault) -> Result<Option<Self>, String> {
-        let targets: Vec<&Target> = fault.targets().collect();
-        let is_unresolved = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
-        let found = match (fault, &targets[..]) {
-            (Fault::RenewCertificate(secret), _) if secret == "$all" => Some(Self::Certificates),
-            (Fault::Calls(Calls { from, to, ports, .. }), _) if from == "$all" && to == "$each" && ports.is_empty() => {
-                Some(Self::Dependencies)
-            }
-            (_, [target]) => Self::of_target(fault, target),
-            _ if targets.iter().any(is_unresolved) => {
-                return Err("a placeholder is the only target of its fault".to_owned());
-            }
-            _ => None,
-        };
-        let secret = if let Fault::RenewCertificate(secret) = fault { Some(secret.as_str()) } else { None };
-        let mut names = targets.iter().map(|target| target.name()).chain(fault.workloads()).chain(secret);
-        match names.find(|name| is_placeholder(name)).filter(|_| found.is_none()) {
-            Some(name) => {
-                Err(format!("`{name}` is no placeholder that this `{}` can have; see `gauntlet explain`", fault.key()))
-            }
-            None => Ok(found),
+    /// The fault has a placeholder that does not fit its place.
+    pub(super) fn of(fault: &Fault) -> Result<Option<Self>, Misplaced> {
+        let is_unresolved = |target: &Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
+        match fault {
+            Fault::RenewCertificate(name) => return look_up(name, "a Secret", &OF_OBJECTS),
+            Fault::StartCronJob(name) => return look_up(name, "a CronJob", &OF_OBJECTS),
+            Fault::Calls(calls) => return Self::of_calls(calls),
+            Fault::Partition(sides) if sides.from.0.iter().any(is_unresolved) => return Err(Misplaced::OtherSide),
+            _ => {}
+        }
+        match fault.own_targets().map(|targets| &targets.0[..]) {
+            Some([target]) => Self::of_target(target),
+            Some(several) if several.iter().any(is_unresolved) => Err(Misplaced::AmongOthers),
+            _ => Ok(None),
         }
     }
 
-    fn of_target(fault: &Fault, target: &Target) -> Option<Self> {
-        use Target::{All, Each, Node, One, Pod, Replica};
-        Some(match (fault, target, target.name()) {
-            (_, Each(_), name) if !is_placeholder(name) => Self::EachPod(name.to_owned()),
-            (Fault::Kill(_), One(_), "$all") => Self::Serving,
-            (Fault::Kill(_), Replica(_), "$all") => Self::Replicas,
-            (Fault::Restart(_), One(_), "$all") => Self::Rolling,
-            (Fault::BadRelease(_), One(_), "$all") => Self::Deployments,
-            (_, One(_), "$all") if fault.is_load() => Self::Autoscaled,
-            (Fault::FillVolumesOf(_), One(_), "$each") => Self::EachWithVolumes,
-            (_, One(_) | All(_), "$each-application") => Self::EachApplication,
-            (_, One(_) | All(_), "$replicated") => Self::Replicated,
-            (_, One(_) | All(_), "$workers") => Self::Workers,
-            (_, One(_) | All(_), "$durable-stores") => Self::DurableStores,
-            (_, Node(_), "$busiest") => Self::BusiestNode,
-            (_, Node(_), "$busiest-zone") => Self::BusiestZone,
-            (_, Node(_), "$each") => Self::EachNode,
-            (_, Node(_), "$each-with-quorum") => Self::EachQuorumNode,
-            (_, Pod(_), "$member") | (_, Node(_), "$other-member") => Self::MemberAndNode,
-            _ => return None,
+    fn of_calls(Calls { from, to, ports, .. }: &Calls) -> Result<Option<Self>, Misplaced> {
+        let of_caller = look_up(from, "a caller", &OF_CALLS)?;
+        let of_callee = look_up(to, "a callee", &OF_CALLS)?;
+        if of_callee.is_some() && !ports.is_empty() {
+            return Err(Misplaced::Ports);
+        }
+        Ok(of_caller.or(of_callee))
+    }
+
+    fn of_target(target: &Target) -> Result<Option<Self>, Misplaced> {
+        Ok(match target {
+            Target::Node(name) => look_up(name, "a node", &OF_NODES)?,
+            Target::Pod(name) => look_up(name, "a pod", &OF_PODS)?,
+            // An id, which is looked up among the faults of the step.
+            Target::SamePod(_) => None,
+            Target::MostSentinels(name) if is_placeholder(name) => return Err(Misplaced::Sentinels),
+            Target::Each(name) if !is_placeholder(name) => Some(Self::EachPod(name.clone())),
+            Target::Replica(name) => look_up(name, "a workload", &OF_WORKLOADS)?.map(Self::Replicas),
+            _ => look_up(target.name(), "a workload", &OF_WORKLOADS)?.map(Self::Workloads),
         })
     }
 }
@@ -111,6 +152,12 @@ impl Step {
         self.faults.iter().find_map(|timed| Placeholder::of(&timed.fault).ok().flatten())
     }
 
+    /// The faults that have the step's placeholder.
+    pub fn faults_with_placeholder(&self) -> impl Iterator<Item = &Fault> {
+        let faults = self.faults.iter().map(|timed| &timed.fault);
+        faults.filter(|fault| matches!(Placeholder::of(fault), Ok(Some(_))))
+    }
+
     /// A copy of the step in which each placeholder target is replaced by the targets that `resolve` returns for it.
     #[must_use]
     pub fn with_targets(&self, resolve: impl Fn(&Target) -> Vec<Target>) -> Self {
@@ -124,12 +171,11 @@ impl Step {
         step
     }
 
-    /// A copy of the step with these workloads in place of its placeholder. An `all` target stays `all`, and any other
-    /// target becomes `one`. A `ready` condition with a placeholder gets the first workload.
+    /// A copy of the step with these workloads in place of its placeholder. Each gets the placeholder's role. A
+    /// `ready` condition with a placeholder gets the first workload.
     #[must_use]
     pub fn with_workloads(&self, names: &[String]) -> Self {
-        let role = |target: &Target| if matches!(target, Target::All(_)) { Target::All } else { Target::One };
-        let mut step = self.with_targets(|target| names.iter().cloned().map(role(target)).collect());
+        let mut step = self.with_targets(|target| names.iter().map(|name| target.of_workload(name)).collect());
         let timings = step.faults.iter_mut().map(|timed| &mut timed.value.timing);
         for condition in timings.flat_map(|timing| timing.after.iter_mut().chain(&mut timing.until)) {
             if let Condition::Ready(name) = condition

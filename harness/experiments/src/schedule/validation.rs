@@ -3,13 +3,12 @@
 use super::action::Action;
 use super::action_validation::{self, LONGEST_WAIT};
 use super::order::Moment::{Began, Ended};
-use super::placeholder::{Placeholder, is_placeholder};
+use super::placeholder::{Placeholder, WorkloadSet, is_placeholder};
 use super::step::Step;
 use super::timing::{Condition, TimedFault};
 use crate::fault::Target;
 use crate::fault::{Calls, CallsAre, Fault};
 use gauntlet_core::contract::check::Validation;
-use gauntlet_core::yaml::Located;
 use std::time::Duration;
 
 /// The longest delay that a `calls` fault may add.
@@ -106,14 +105,13 @@ fn timing_problem(timed: &TimedFault) -> Option<&'static str> {
 }
 
 fn placeholder_problem(step: &Step, timed: &TimedFault) -> Option<String> {
-    let has_placeholder = |other: &&Located<TimedFault>| matches!(Placeholder::of(&other.fault), Ok(Some(_)));
     match Placeholder::of(&timed.fault) {
-        Err(problem) => Some(problem),
+        Err(problem) => Some(problem.to_string()),
         Ok(Some(placeholder)) if step.placeholder().as_ref() != Some(&placeholder) => {
             Some("a step has one placeholder".to_owned())
         }
-        Ok(Some(Placeholder::Dependencies | Placeholder::Certificates))
-            if timed.timing.id.is_some() || step.faults.iter().filter(has_placeholder).count() > 1 =>
+        Ok(Some(Placeholder::Dependencies | Placeholder::AllObjects | Placeholder::EachObject))
+            if timed.timing.id.is_some() || step.faults_with_placeholder().count() > 1 =>
         {
             Some("this placeholder stands for several faults: its step has it once, and without an `id`".to_owned())
         }
@@ -129,8 +127,9 @@ fn placeholder_problem(step: &Step, timed: &TimedFault) -> Option<String> {
 
 fn can_await(step: &Step, condition: &Condition) -> bool {
     let Some(name) = condition.workload().filter(|name| is_placeholder(name)) else { return true };
+    use WorkloadSet::{Each, EachApplication, Replicated};
     matches!(condition, Condition::Ready(_))
-        && matches!(step.placeholder(), Some(Placeholder::EachApplication | Placeholder::Replicated))
+        && matches!(step.placeholder(), Some(Placeholder::Workloads(Each | EachApplication | Replicated)))
         && step.faults.iter().any(|timed| timed.fault.workloads().contains(&name))
 }
 
@@ -277,9 +276,13 @@ mod tests {
             ("faults: [{crash: web}, {kill: web, after: {ready: web}}]", "the fault before it keeps down"),
             ("faults: [{crash: web, for: 1s}, {kill: web, after: {ready: web}}]", ""),
             ("faults: [dns-outage, {kill: {replica: $all}}]", ""),
-            ("faults: [{crash: $all}]", "no placeholder that this `crash` can have"),
+            ("faults: [{crash: $any}]", "`$any` is no placeholder for a workload; those are $all, $each, "),
+            ("faults: [{kill: $each}, {kill: $each, after: {ready: $each}}]", ""),
+            ("faults: [{partition: {of: web, from: $all}}]", "placeholder in `of`"),
+            ("faults: [{calls: {from: web, to: $all, ports: [80], are: reset}}]", "leave out `ports`"),
             ("faults: [{kill: [$all, web]}]", "the only target"),
-            ("faults: [{kill: $all}, {restart: $all}]", "one placeholder"),
+            ("faults: [{kill: $all}, {restart: $all}]", ""),
+            ("faults: [{kill: $all}, {restart: $each}]", "one placeholder"),
             ("faults: [{kill: web, after: {ready: $workers}}]", "cannot wait for `$workers`"),
             ("faults: [{crash: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
             ("faults: [{kill: web}], checks: [rollback-possible]", "needs one of these faults"),

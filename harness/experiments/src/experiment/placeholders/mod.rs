@@ -1,19 +1,22 @@
-//! Expands a step with a placeholder into turns: copies of the step with real names. Workloads and Secrets are resolved
-//! before the clients start. Pods, nodes and calls are resolved when their step is due, since earlier steps and the
+//! Expands a step with a placeholder into turns: copies of the step with real names. Workloads and other objects are
+//! resolved before the clients start. Pods, nodes and calls are resolved when their step is due, since earlier steps and the
 //! clients change them.
 //!
-//! - `workloads`, `pods`, `nodes`, `dependencies`: the placeholders that stand for each of these
+//! - `workloads`, `pods`, `nodes`, `objects`, `dependencies`: the placeholders that stand for each of these
+//! - `reach`: the workloads that a fault can hit, which `$all` and `$each` stand for
 //! - `batches`: how many workloads lose pods at once
 
 mod batches;
 mod dependencies;
 mod nodes;
+mod objects;
 mod pods;
+mod reach;
 mod workloads;
 
-pub use workloads::{NoWorkersPromised, NothingWrites};
+pub use reach::NothingWrites;
+pub use workloads::NoWorkersPromised;
 
-use super::checks::{certificates, power_loss};
 use super::running::RunningExperiment;
 use crate::fault::releases;
 use crate::schedule::{Fault, Placeholder, Step};
@@ -76,18 +79,13 @@ pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>)
 async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Result<Turns, Error> {
     let is_migration = !step.checks.is_empty() && matches!(step.faults[0].fault, Fault::FailMigrations);
     Ok(match step.placeholder() {
-        Some(Placeholder::Serving) => workloads::serving(ctx, step),
-        Some(Placeholder::EachApplication) => workloads::applications(ctx, step),
-        Some(Placeholder::Rolling) => workloads::rolling(ctx, step, reapplies),
-        Some(Placeholder::Deployments) => workloads::deployments(ctx, step).await?,
-        Some(Placeholder::Replicated) => workloads::replicated(ctx, step),
-        Some(Placeholder::Workers) => workloads::workers(ctx, step),
-        Some(Placeholder::EachWithVolumes) => workloads::with_volumes(ctx, step).await?,
-        Some(Placeholder::Autoscaled) => workloads::autoscaled(ctx, step).await,
-        Some(Placeholder::DurableStores) => power_loss::workloads(ctx)?.map(|names| vec![step.with_workloads(&names)]),
-        Some(Placeholder::Certificates) => {
-            certificates::renewals(ctx).await?.map(|faults| vec![step.with_faults_in_place(&faults)])
+        Some(Placeholder::Workloads(set)) => workloads::turns(ctx, step, set, reapplies).await?,
+        Some(Placeholder::AllObjects) => {
+            objects::faults(ctx, step).await?.map(|all| vec![step.with_faults_in_place(&all)])
         }
+        Some(Placeholder::EachObject) => objects::faults(ctx, step)
+            .await?
+            .map(|all| all.chunks(1).map(|one| step.with_faults_in_place(one)).collect()),
         Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx, step).await?.map(|()| vec![step.clone()]),
         None if is_migration && releases::failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
         _ => Ok(vec![step.clone()]),
@@ -102,10 +100,11 @@ pub(super) async fn when_due(experiment: &RunningExperiment<'_>, pending: Pendin
     let step = &pending.step;
     let turns = match step.placeholder() {
         Some(Placeholder::EachPod(workload)) => pods::each(experiment, step, &workload).await?,
-        Some(Placeholder::Replicas) => pods::replicas(experiment.ctx, step).await?,
+        Some(Placeholder::Replicas(set)) => pods::replicas(experiment.ctx, step, set).await?,
         Some(Placeholder::MemberAndNode) => nodes::beside_member(experiment, step).await?,
         Some(Placeholder::BusiestNode) => nodes::busiest(experiment.ctx, step).await?,
         Some(Placeholder::BusiestZone) => nodes::busiest_zone(experiment.ctx, step)?,
+        Some(Placeholder::AllNodes) => vec![nodes::on(step, experiment.ctx.cluster().workers())],
         Some(Placeholder::EachNode) => nodes::each(step, experiment.ctx.cluster().workers().to_vec())?,
         Some(Placeholder::EachQuorumNode) => nodes::each(step, nodes::with_quorums(experiment))?,
         Some(Placeholder::Dependencies) => dependencies::groups(experiment.ctx, step).await?,

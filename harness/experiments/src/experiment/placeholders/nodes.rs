@@ -11,7 +11,7 @@ use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::placement;
 
-fn on(step: &Step, nodes: &[String]) -> Step {
+pub fn on(step: &Step, nodes: &[String]) -> Step {
     step.with_targets(|_| nodes.iter().cloned().map(Target::Node).collect())
 }
 

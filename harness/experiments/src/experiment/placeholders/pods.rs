@@ -1,17 +1,20 @@
 //! The placeholders that stand for pods.
 
+use super::workloads;
 use crate::experiment::roles;
 use crate::experiment::running::RunningExperiment;
 use crate::fault::dns::owns_nodes;
 use crate::fault::victims::{self, Victim};
-use crate::schedule::{Fault, Step, Target};
+use crate::schedule::{Fault, Step, Target, WorkloadSet};
 use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::{Error, findings};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::watch;
 use kube::ResourceExt;
 
 findings! {
+    NoReplica = "no-replica" => "not tested: a step with `replica`, since none of its workloads has a ready one";
     NoPodStarts = "no-pod-starts"
         => "not tested: pods that start during a DNS outage, since other workloads also use this cluster's DNS";
 }
@@ -33,21 +36,32 @@ pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -
     Ok(pods.iter().map(|(_, victim)| step.with_targets(|_| vec![victim.target()])).collect())
 }
 
-/// Chooses one pod of each workload that has a controller. For a store, a replica is chosen, because a restarted
-/// replica may wrongly assume that it is the first member of a new cluster. The pods are chosen before the step begins,
-/// since the step's other faults may make a store's members unreachable.
-pub async fn replicas(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
+/// Chooses one pod of each workload of the set that has a controller. For a store, a replica is chosen, because a
+/// restarted replica may wrongly assume that it is the first member of a new cluster. The pods are chosen before the
+/// step begins, since the step's other faults may make a store's members unreachable.
+pub async fn replicas(ctx: &ScenarioContext, step: &Step, set: WorkloadSet) -> Result<Vec<Step>, Error> {
     let primaries = watch::primaries(ctx).await?;
-    let mut targets: Vec<Target> = Vec::new();
-    for workload in ctx.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "Pod") {
+    let replica = |workload: &WorkloadRef| {
         let mut pods = victims::pods(ctx, workload);
-        pods.retain(|victim| is_ready(&victim.pod) && !primaries.contains(&victim.pod.name_any()));
-        targets.extend(ctx.seed.choose(&workload.name, &pods).map(Victim::target));
-    }
+        pods.retain(|victim| {
+            workload.kind != "Pod" && is_ready(&victim.pod) && !primaries.contains(&victim.pod.name_any())
+        });
+        ctx.seed.choose(&workload.name, &pods).map(Victim::target)
+    };
+    let groups = workloads::groups(ctx, step, set).await?.unwrap_or_default();
+    let mut turns: Vec<Vec<Target>> = groups.iter().map(|group| group.iter().filter_map(replica).collect()).collect();
+    turns.retain(|targets| !targets.is_empty());
     if step.faults.iter().any(|timed| matches!(timed.fault, Fault::DnsOutage)) && !owns_nodes(ctx) {
         ctx.remark(NoPodStarts);
-        targets.clear();
+        turns.clear();
     }
-    let step = if targets.is_empty() { step.with_faults_in_place(&[]) } else { step.with_targets(|_| targets.clone()) };
-    Ok(Vec::from_iter((!step.faults.is_empty()).then_some(step)))
+    if !turns.is_empty() {
+        return Ok(turns.iter().map(|targets| step.with_targets(|_| targets.clone())).collect());
+    }
+    let rest = step.with_faults_in_place(&[]);
+    if rest.faults.is_empty() {
+        ctx.remark(NoReplica);
+        return Ok(vec![]);
+    }
+    Ok(vec![rest])
 }
