@@ -1,8 +1,10 @@
 //! Decides whether the node runs a pod that was bound to it, as a kubelet with default settings does.
 
+use super::status::REJECTED;
 use embedded_apimachinery::quantity::Quantity;
+use embedded_apimachinery::selector::LabelSelector;
 use embedded_apimachinery::{Object, object, pod_resources};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The sysctls that a kubelet allows without `--allowed-unsafe-sysctls` (pkg/kubelet/sysctl).
 const SAFE_SYSCTLS: [&str; 14] = [
@@ -47,8 +49,7 @@ pub fn misfit(pod: &Value, node: &Value, others: impl FnOnce() -> Vec<Object>) -
     if is_admitted(pod) || object::condition(pod, "PodScheduled").is_some() {
         return None;
     }
-    let labels = object::labels(node);
-    if object::string_map(pod.pointer("/spec/nodeSelector")).iter().any(|(key, value)| labels.get(key) != Some(value)) {
+    if !LabelSelector::from_map(&pod["spec"]["nodeSelector"]).matches_object(node) || !has_affinity(pod, node) {
         let why = "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector";
         return Some(("NodeAffinity", why.to_owned()));
     }
@@ -62,11 +63,40 @@ pub fn misfit(pod: &Value, node: &Value, others: impl FnOnce() -> Vec<Object>) -
     })
 }
 
+/// Whether the node meets one of the terms of the pod's required node affinity, if the pod has any.
+fn has_affinity(pod: &Value, node: &Value) -> bool {
+    const TERMS: &str = "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution/nodeSelectorTerms";
+    let fields = json!({"metadata": {"labels": {"metadata.name": node["metadata"]["name"]}}});
+    let is_met = |term: &Value| {
+        let on_labels = object::list_at(term, "/matchExpressions").iter().map(|expression| meets(node, expression));
+        let on_fields = object::list_at(term, "/matchFields").iter().map(|expression| meets(&fields, expression));
+        let results: Vec<bool> = on_labels.chain(on_fields).collect();
+        // An empty term matches no node.
+        !results.is_empty() && !results.contains(&false)
+    };
+    pod.pointer(TERMS).is_none() || object::list_at(pod, TERMS).iter().any(is_met)
+}
+
+/// Whether the labels of an object meet one expression of a node selector, which can also compare numbers.
+fn meets(labelled: &Value, expression: &Value) -> bool {
+    let number = |text: &Value| text.as_str()?.parse::<i64>().ok();
+    let label = &labelled["metadata"]["labels"][object::str_at(expression, "/key")];
+    let numbers = number(label).zip(number(&expression["values"][0]));
+    match object::str_at(expression, "/operator") {
+        "Gt" => numbers.is_some_and(|(found, bound)| found > bound),
+        "Lt" => numbers.is_some_and(|(found, bound)| found < bound),
+        _ => LabelSelector::from_object(Some(&json!({"matchExpressions": [expression]})))
+            .is_some_and(|selector| selector.matches_object(labelled)),
+    }
+}
+
 /// Whether `other` is another pod that runs on the node of `pod`.
 fn runs_beside(other: &Value, pod: &Value) -> bool {
     other["spec"]["nodeName"] == pod["spec"]["nodeName"]
         && object::uid(other) != object::uid(pod)
         && is_admitted(other)
+        // A rejected pod says so a moment before its phase is `Failed`.
+        && !object::str_at(other, "/status/message").starts_with(REJECTED)
         && !object::pod_is_terminal(other)
 }
 
@@ -93,7 +123,6 @@ fn holds_port_of(holder: &Value, pod: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn another_os_and_an_unsafe_sysctl_are_rejected() {
@@ -117,6 +146,38 @@ mod tests {
             let containers = json!([{"resources": {"requests": {"cpu": cpu}}}]);
             let pod = json!({"spec": {"nodeSelector": {"disk": disk}, "containers": containers}});
             assert_eq!(misfit(&pod, &node, Vec::new).map(|(reason, _)| reason), expected, "{pod}");
+        }
+    }
+
+    #[test]
+    fn a_pod_that_names_its_node_needs_one_term_of_its_affinity() {
+        let node = json!({"metadata": {"name": "a", "labels": {"disk": "ssd", "cores": "8"}}});
+        let term = |list: &str, key: &str, operator: &str, value: &str| json!({list: [{"key": key, "operator": operator, "values": [value]}]});
+        let on_label = |key, operator, value| term("matchExpressions", key, operator, value);
+        for (terms, fits) in [
+            (vec![on_label("disk", "In", "hdd")], false),
+            (vec![on_label("disk", "In", "hdd"), on_label("disk", "NotIn", "hdd")], true),
+            (vec![on_label("cores", "Gt", "4")], true),
+            (vec![on_label("cores", "Lt", "4")], false),
+            (vec![term("matchFields", "metadata.name", "In", "a")], true),
+            (vec![term("matchFields", "metadata.name", "In", "b")], false),
+            (vec![json!({})], false),
+        ] {
+            let required = json!({"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}});
+            let pod = json!({"spec": {"affinity": {"nodeAffinity": required}}});
+            assert_eq!(misfit(&pod, &node, Vec::new).is_none(), fits, "{required}");
+        }
+    }
+
+    #[test]
+    fn a_rejected_pod_takes_no_room() {
+        let node = json!({"status": {"allocatable": {"cpu": "8"}}});
+        let spec = |cpu: &str| json!({"containers": [{"resources": {"requests": {"cpu": cpu}}}]});
+        for (message, expected) in [(REJECTED, None), ("", Some("OutOfcpu"))] {
+            let status = json!({"phase": "Pending", "startTime": "2026-01-01T00:00:00Z", "message": message});
+            let other = json!({"metadata": {"uid": "other"}, "spec": spec("8"), "status": status});
+            let found = misfit(&json!({"spec": spec("1")}), &node, || vec![other.into()]);
+            assert_eq!(found.map(|(reason, _)| reason), expected);
         }
     }
 
