@@ -4,7 +4,7 @@ use super::objects::Found;
 use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
-use crate::{ready, running};
+use crate::{node_agent, ready, running};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -43,7 +43,9 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
             sink.missing(format!("the network as {name} sees it"), why);
         }
     }
-    let running = pods.iter().filter_map(|pod| Some((pod.namespace()?, pod.name_any(), running_container(pod)?)));
+    // The node agents have no shell, and are no part of the deployment.
+    let pods = pods.iter().filter(|pod| !node_agent::manifest::is_agent(pod));
+    let running = pods.filter_map(|pod| Some((pod.namespace()?, pod.name_any(), running_container(pod)?)));
     let pod_tasks = running.map(|(namespace, pod, container)| {
         let name = format!("network/{namespace}.{pod}.txt");
         let names = names.clone();

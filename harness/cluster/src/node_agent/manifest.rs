@@ -3,6 +3,8 @@
 use crate::access::RUN_LABEL;
 use crate::images::PROGRAM;
 use k8s_openapi::api::apps::v1::DaemonSet;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
 use serde_json::{Value, json};
 
 pub const CONTAINER: &str = "agent";
@@ -17,6 +19,11 @@ const LEASE_SECONDS: u32 = 30;
 /// Returns the name of the namespace that holds only the node agents of this run.
 pub fn namespace(run: &str) -> String {
     format!("gauntlet-nodes-{run}")
+}
+
+/// Whether a node agent runs in this pod.
+pub fn is_agent(pod: &Pod) -> bool {
+    pod.labels().get("app.kubernetes.io/name").is_some_and(|name| name == NAME)
 }
 
 /// Returns the manifests of the agents' namespace and of their DaemonSet, which tolerates all taints.
