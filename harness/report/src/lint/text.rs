@@ -8,6 +8,7 @@ use std::fmt;
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { application, error, .. } = self;
+        let error = error.message.lines().map(str::trim).collect::<Vec<_>>().join(" ");
         match self.kind {
             GapKind::NotRead => write!(f, "not read: {application}: {error}"),
             GapKind::Setting { .. } => write!(f, "not understood: {application}: {error}"),
