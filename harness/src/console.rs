@@ -5,10 +5,11 @@
 
 use crate::cli::Format;
 use gauntlet_cluster::notice::notice;
-use gauntlet_core::event::{Event, Record, Stage};
-use gauntlet_core::terminal::{printable, without_commands};
-use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::bus::now_ms;
+use gauntlet_findings::Error;
+use gauntlet_findings::terminal::{printable, without_commands};
+use gauntlet_recording::Redactor;
+use gauntlet_recording::event::{Event, Record, Stage};
 use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{ErrorKind, IsTerminal, Write};

@@ -1,7 +1,7 @@
 //! Handles SIGINT (Ctrl-C), SIGTERM and SIGHUP.
 
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use std::io::Write;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;

@@ -15,7 +15,7 @@ mod interrupt;
 
 use embedded_transfer::Proxies;
 use gauntlet_cluster::notice::notice;
-use gauntlet_core::ExitCode;
+use gauntlet_findings::ExitCode;
 
 fn main() -> std::process::ExitCode {
     gauntlet_provider_embedded::dispatch();
@@ -46,7 +46,7 @@ fn normalise_proxies() {
     }
 }
 
-fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_core::Error> {
+fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_findings::Error> {
     normalise_proxies();
     console::init_logging(cli.verbose);
     // This fails only if rustls already has a crypto provider, which is fine.
@@ -54,7 +54,7 @@ fn start(cli: cli::Cli) -> Result<ExitCode, gauntlet_core::Error> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()
-        .map_err(|error| gauntlet_core::Error::harness(format!("cannot start: {error}")))?;
+        .map_err(|error| gauntlet_findings::Error::harness(format!("cannot start: {error}")))?;
     let exit = runtime.block_on(commands::dispatch(cli));
     // A blocked thread (e.g. reading stdin) must not keep the program from exiting.
     runtime.shutdown_background();

@@ -1,5 +1,5 @@
 # The scenario names of the experiments in this directory, in the order in which they run on one
-# deployment. `Listed` in harness/experiments/src/built_in/index.rs explains the keys.
+# deployment. `Listed` in harness/scenarios/src/experiments/built_in/index.rs explains the keys.
 
 beforeBackups:
   # These scenarios check where pods and primaries are placed, so they run before the faults that move them.

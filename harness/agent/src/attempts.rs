@@ -9,7 +9,7 @@ use std::fs::File;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use gauntlet_core::confinement::{Attempts, FileAttempts};
+use gauntlet_recording::confinement::{Attempts, FileAttempts};
 use nix::errno::Errno;
 use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
 use nix::sys::stat::Mode;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use clap::Args;
 use futures::{StreamExt, stream};
-use gauntlet_core::ingress_probe::Burst;
+use gauntlet_recording::ingress_probe::Burst;
 use http::StatusCode;
 use reqwest::{Client, Url};
 

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use gauntlet_core::confinement::{Confinement, Process};
+use gauntlet_recording::confinement::{Confinement, Process};
 
 /// Processes by PID, each with its parent's PID. The parent's PID is 0 if the parent is outside the PID namespace.
 type Processes = BTreeMap<u32, (u32, Process)>;

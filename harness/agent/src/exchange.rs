@@ -2,7 +2,7 @@
 
 use crate::http_client;
 use anyhow::{Context, Result};
-use gauntlet_core::exchange::{Outcome, Request};
+use gauntlet_recording::exchange::{Outcome, Request};
 use reqwest::redirect::Policy;
 use std::collections::BTreeMap;
 use std::time::Duration;

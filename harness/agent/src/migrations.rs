@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
+use gauntlet_recording::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
 

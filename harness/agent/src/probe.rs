@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use clap::Args;
 use futures::future::join_all;
-use gauntlet_core::matrix::ProbeResult;
+use gauntlet_recording::matrix::ProbeResult;
 use serde::Serialize;
 use tokio::net::{TcpStream, UdpSocket, lookup_host};
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use futures::{SinkExt, StreamExt};
-use gauntlet_core::ingress_probe::Response;
+use gauntlet_recording::ingress_probe::Response;
 use http::{HeaderMap, Method, header};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};

@@ -14,7 +14,7 @@ pub(crate) use quoted_value::without_long_values;
 
 use crate::tls::Signers;
 use crate::warnings::WarningService;
-use gauntlet_core::{Error, suggest};
+use gauntlet_findings::{Error, suggest};
 use kube::client::{AuthError, ClientBuilder};
 use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig};
 use kube::discovery::Discovery;
@@ -226,7 +226,7 @@ fn cause(error: &kube::Error) -> String {
 /// The client certificate of a kubeconfig, in PEM.
 fn client_certificate(user: &AuthInfo) -> Option<Vec<u8>> {
     match (&user.client_certificate_data, &user.client_certificate) {
-        (Some(data), _) => gauntlet_core::bytes::decode(data).ok(),
+        (Some(data), _) => gauntlet_manifests::bytes::decode(data).ok(),
         (None, Some(path)) => std::fs::read(path).ok(),
         (None, None) => None,
     }

@@ -1,15 +1,14 @@
 //! Applies many objects with server-side apply. If several objects are refused, all refusals are reported.
 
 use crate::access::{Access, MANAGER, RUN_LABEL, error_message, unless_missing};
-use crate::apply_order;
 use crate::newer_kind::NewerKind;
-use crate::ownership;
 use crate::warnings::Warnings;
-use gauntlet_core::Error;
-use gauntlet_core::admission::WITHOUT_NAME;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::pod_template::Place;
-use gauntlet_core::manifests::{is_of_kubernetes, list, misspelt};
+use crate::{apply_order, ownership};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::admission::WITHOUT_NAME;
+use gauntlet_manifests::pod_template::Place;
+use gauntlet_manifests::{is_of_kubernetes, list, misspelt};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams};
 use kube::core::{GroupVersionKind, TypeMeta};

@@ -2,8 +2,8 @@
 
 use crate::access::retry::{self, Interrupted};
 use crate::access::{Access, error_message};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Status, StatusCause};
 use kube::api::{AttachParams, LogParams};
@@ -123,7 +123,7 @@ async fn within(
         Err(_) => Err(Error::harness(format!(
             "`{}` in {place} did not end within {}",
             first_line(command),
-            gauntlet_core::duration::HumanDuration(deadline)
+            gauntlet_findings::duration::HumanDuration(deadline)
         ))),
     }
 }

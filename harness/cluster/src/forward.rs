@@ -3,8 +3,8 @@
 
 use crate::access::Access;
 use crate::access::retry::{self, Interrupted};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use http::{Request, header};
 use http_body_util::{BodyExt, Empty};
 use hyper::body::{Bytes, Incoming};
@@ -96,7 +96,7 @@ async fn start_request(stream: DuplexStream, request: Request<Empty<Bytes>>) -> 
 
 async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, String>>) -> Result<T, String> {
     let result = tokio::time::timeout(deadline, sending).await;
-    result.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
+    result.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_findings::duration::HumanDuration(deadline))))
 }
 
 /// Opens a connection to a pod's port. Returns the stream, and a future that yields the node's error message if the

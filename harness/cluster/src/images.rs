@@ -8,15 +8,12 @@
 //! exits immediately.
 
 use crate::agent_pod;
-use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
-use gauntlet_core::manifests::hook;
-use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::manifests::list;
-use gauntlet_core::manifests::pod_template;
-use gauntlet_core::manifests::served_ports::{ContainerId, answering_ports};
-use gauntlet_core::manifests::sync::is_hook;
-use gauntlet_core::manifests::workload::{PROBES, container_ports};
-use gauntlet_core::pattern;
+use gauntlet_manifests::image::without_tag;
+use gauntlet_manifests::served_ports::{ContainerId, answering_ports};
+use gauntlet_manifests::sync::is_hook;
+use gauntlet_manifests::workload::{PROBES, container_ports};
+use gauntlet_manifests::{hook, list, pattern, pod_template};
+use gauntlet_model::contract::workload::{Image, ImageSource, JobPart};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -302,7 +299,7 @@ mod tests {
     /// Returns the images of a test contract, after replacing the line `runs: {stub: dashboard}` with the given text.
     fn images_with(runs: &str) -> Vec<Image> {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
-        gauntlet_core::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images
+        gauntlet_model::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images
     }
 
     fn images() -> Vec<Image> {
@@ -327,7 +324,7 @@ mod tests {
     #[test]
     fn a_listener_migrates_for_a_stub_in_containers_that_run_to_completion() {
         let images = "[{name: api, runs: {stub: api}, jobs: {migrate: URL}}]";
-        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
         let container = json!([{"name": "api", "image": "api:1"}]);
         let pod = json!({"kind": "Pod", "spec": {"initContainers": container, "containers": container}});
         let pulled = replaced(vec![pod.clone()], &images, "agent:1").remove(0);
@@ -350,7 +347,7 @@ mod tests {
             (443, json!({"hostNetwork": true}), false),
         ] {
             let images = format!("[{{name: proxy, runs: {{listener: [{port}]}}}}]");
-            let images: Vec<Image> = gauntlet_core::yaml::parse("images", &images).unwrap();
+            let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", &images).unwrap();
             spec["containers"] = json!([{"name": "proxy", "image": "proxy:1"}]);
             let pod = replaced(vec![json!({"kind": "Pod", "spec": spec})], &images, "agent:1").remove(0);
             assert_eq!(pod["spec"]["securityContext"]["sysctls"][0]["value"] == "0", expected, "{pod}");
@@ -360,7 +357,7 @@ mod tests {
     #[test]
     fn an_image_answers_in_each_workload_on_the_ports_that_it_has_there() {
         let images = "[{name: proxy, runs: {listener: [8443, 9100]}}]";
-        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
         let workload = |name: &str, port: u16| {
             let container = json!({"name": "proxy", "image": "proxy:1", "ports": [{"containerPort": port}]});
             json!({"kind": "Deployment", "metadata": {"name": name},
@@ -382,7 +379,7 @@ mod tests {
             "spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}}}});
         for (ports, answers) in [("[80]", false), ("[80, 81]", true), ("[]", true)] {
             let images = format!("[{{name: web, runs: {{listener: {ports}}}}}]");
-            let images: Vec<Image> = gauntlet_core::yaml::parse("images", &images).unwrap();
+            let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", &images).unwrap();
             let objects = listening(vec![object.clone()], &images);
             let container = &objects[0]["spec"]["template"]["spec"]["containers"][0];
             assert_eq!((listens_on(container, 80), listens_on(container, 81)), (true, answers), "{ports}");
@@ -392,7 +389,7 @@ mod tests {
     #[test]
     fn a_listener_gets_its_job_role_unless_it_runs_to_completion() {
         let images = "[{name: worker, runs: {listener: [8081]}, jobs: {do: DATABASE_URL}}]";
-        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
         let of =
             |kind: &str| json!({"kind": kind, "spec": {"template": {"spec": {"containers": [{"image": "worker:1"}]}}}});
         let objects = listening(vec![of("Deployment"), of("Job")], &images);
@@ -405,7 +402,7 @@ mod tests {
     #[test]
     fn an_image_migrates_as_init_container_and_accepts_jobs_otherwise() {
         let images = "[{name: api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, migrate: ADMIN_URL}}]";
-        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
         let spec = json!({"initContainers": [{"image": "api:1"}], "containers": [{"image": "api:1"}]});
         let objects = listening(vec![json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}})], &images);
         let spec = &objects[0]["spec"]["template"]["spec"];
@@ -435,7 +432,7 @@ mod tests {
     #[test]
     fn listeners_of_one_pod_do_not_take_each_others_ports() {
         let images = "[{name: web, runs: {listener: [80, 9090]}}, {name: metrics, runs: {listener: [9090]}}]";
-        let images: Vec<Image> = gauntlet_core::yaml::parse("images", images).unwrap();
+        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
         let spec =
             json!({"containers": [{"name": "web", "image": "web:1"}, {"name": "metrics", "image": "metrics:1"}]});
         let object = json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}});

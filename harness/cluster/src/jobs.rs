@@ -2,8 +2,8 @@
 
 use crate::access::{Access, RUN_LABEL, error_message, unless_missing};
 use crate::view::Snapshot;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use kube::api::{Api, DeleteParams, PostParams, PropagationPolicy};
 use kube::runtime::conditions::is_deleted;

@@ -3,10 +3,10 @@
 
 use crate::access::Access;
 use crate::api_proxy::{Proxy, Scope};
-use gauntlet_confinement::Confined;
-use gauntlet_core::Error;
-use gauntlet_core::contract::command::Command;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::Confined;
+use gauntlet_model::contract::command::Command;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};

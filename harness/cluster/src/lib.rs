@@ -83,7 +83,7 @@ pub mod volumes;
 mod warnings;
 
 pub use access::Access;
-pub use gauntlet_programs::{Kubernetes, notice};
+pub use gauntlet_machine::programs::{Kubernetes, notice};
 pub use progress::Progress;
 pub use provider::beyond_api::Stress;
 pub use provider::{Cluster, Provider};

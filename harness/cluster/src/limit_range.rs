@@ -1,9 +1,9 @@
 //! Adapts the resources of Gauntlet's containers to a namespace's LimitRanges.
 
 use crate::access::Access;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::quantity;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::quantity;
 use k8s_openapi::api::core::v1::{LimitRange, LimitRangeItem};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::ResourceExt;

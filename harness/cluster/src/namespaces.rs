@@ -2,8 +2,8 @@
 
 use crate::access::Access;
 use crate::apply;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;

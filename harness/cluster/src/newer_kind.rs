@@ -1,8 +1,8 @@
 //! A built-in kind that a cluster lacks because its Kubernetes is too old.
 
 use crate::Kubernetes;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::built_in_kinds;
+use gauntlet_findings::Error;
+use gauntlet_manifests::built_in_kinds;
 use serde_json::Value;
 use std::fmt;
 

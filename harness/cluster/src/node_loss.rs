@@ -3,7 +3,7 @@
 use crate::access::{Access, error_message};
 use crate::view::Snapshot;
 use futures::future::try_join_all;
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use k8s_openapi::api::core::v1::{Pod, Toleration};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};

@@ -2,10 +2,10 @@
 //! that have no effect on that kind of manifests, such as `values` for a kustomization.
 
 use crate::render::{self, Rendered, chart, is_kustomization};
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::{LoadRestrictor, Overlay};
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::with_default_namespace;
+use gauntlet_findings::Error;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::namespace::with_default_namespace;
+use gauntlet_model::contract::model::{LoadRestrictor, Overlay};
 use std::path::Path;
 
 /// Renders one overlay of a contract. `directory` is the contract's directory. If no renderer is installed, the
@@ -76,7 +76,7 @@ pub fn chart_settings(directory: &Path, overlay: &Overlay, cli_settings: &chart:
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
 
     #[tokio::test]
     async fn keys_of_an_overlay_that_have_no_effect_are_invalid_input() {

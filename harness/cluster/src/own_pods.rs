@@ -6,7 +6,7 @@ use crate::apply::{self, NotApplied, Refusal};
 use crate::limit_range;
 use crate::poll::poll_until;
 use crate::progress::Progress;
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::time::Duration;

@@ -3,8 +3,9 @@
 
 use crate::access::{Access, RUN_LABEL, error_message, run_of};
 use crate::retained_volumes;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, Seed};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_recording::Seed;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Preconditions};

@@ -1,9 +1,9 @@
 //! Polling, until the caller's deadline, for conditions that cannot be watched.
 
 use crate::progress::{Progress, Waiting};
-use gauntlet_core::duration::micros;
-use gauntlet_core::proof::WaitedInVain;
-use gauntlet_core::{Finding, finding};
+use gauntlet_findings::duration::micros;
+use gauntlet_findings::{Finding, finding};
+use gauntlet_recording::proof::WaitedInVain;
 use std::fmt::{self, Display};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -155,7 +155,7 @@ fn pause(poll_duration: Duration, time_left: Duration) -> Duration {
 mod tests {
     use super::*;
     use crate::progress::Quiet;
-    use gauntlet_core::proof::WaitedInVain;
+    use gauntlet_recording::proof::WaitedInVain;
     use std::sync::atomic::{AtomicU32, Ordering};
 
     #[tokio::test(start_paused = true)]

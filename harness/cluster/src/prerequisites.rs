@@ -2,16 +2,16 @@
 //! certificates, Secrets and PVCs.
 
 use crate::access::Access;
-use crate::apply;
-use crate::namespaces;
 use crate::startup::Existing;
 use crate::tls::{Issuer, Signers};
+use crate::{apply, namespaces};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::prerequisites::{Piece, Pvc, Secret, SecretValue, SourcedSecret};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::yaml;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::prerequisites::{Piece, Pvc, Secret, SecretValue, SourcedSecret};
 use k8s_openapi::api::core::v1 as api;
 use kube::api::{Api, Patch, PatchParams};
 use parking_lot::Mutex;
@@ -149,7 +149,7 @@ fn definitions(deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<
     let mut all = Vec::new();
     for file in &deployment.contract.prerequisites.crds {
         let path = directory.join(&file.path.value);
-        let text = gauntlet_confinement::text_of(&path)?;
+        let text = gauntlet_machine::confinement::text_of(&path)?;
         let name = path.display().to_string();
         all.extend(yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?);
     }

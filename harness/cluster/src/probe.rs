@@ -5,11 +5,11 @@
 use crate::access::{Access, error_message};
 use crate::agent_pod;
 use crate::exec::{self, ContainerRef};
-use gauntlet_core::Error;
-use gauntlet_core::confinement::{Attempts, Confinement};
-use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::matrix::ProbeResult;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_model::contract::network::Protocol;
+use gauntlet_recording::confinement::{Attempts, Confinement};
+use gauntlet_recording::matrix::ProbeResult;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{Patch, PatchParams};

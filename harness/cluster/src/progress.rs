@@ -1,7 +1,7 @@
 //! Progress reporting for waits. This crate's operations report through the trait [`Progress`], so that they do not
 //! depend on the format of reports.
 
-use gauntlet_core::timeline::Action;
+use gauntlet_recording::timeline::Action;
 use std::time::{Duration, Instant};
 
 /// Receives progress updates. Must not block.
@@ -90,7 +90,7 @@ impl<'a> Waiting<'a> {
     pub fn timeout_message(&self) -> String {
         format!(
             "waited {} for {}; last seen: {}",
-            gauntlet_core::duration::HumanDuration(self.deadline),
+            gauntlet_findings::duration::HumanDuration(self.deadline),
             self.what,
             self.last_seen()
         )

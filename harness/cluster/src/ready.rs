@@ -1,9 +1,9 @@
 //! Reads from a snapshot which pods a workload has, whether they are ready, and why not.
 
 use crate::view::Snapshot;
-use gauntlet_core::contract;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::{bare_pods, selector};
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::{bare_pods, selector};
+use gauntlet_model::contract;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;

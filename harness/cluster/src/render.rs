@@ -7,7 +7,7 @@
 //! - [`tools`]: recognizes input for tools that Gauntlet does not run
 //! - `downloads`: the error for a chart or a base that cannot be fetched; `git`: how kustomize fetches bases
 //!
-//! The kernel confines every renderer: see [`gauntlet_confinement`].
+//! The kernel confines every renderer: see [`gauntlet_machine::confinement`].
 
 pub mod chart;
 mod downloads;
@@ -19,10 +19,10 @@ pub mod references;
 pub mod tools;
 
 use chart::Package;
-use gauntlet_confinement::{Confined, Exceeded, text_of};
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::{exported, sops, sync};
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::{Confined, Exceeded, text_of};
+use gauntlet_manifests::{exported, sops, sync, yaml};
+use gauntlet_model::contract::model::LoadRestrictor;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -179,7 +179,7 @@ pub async fn render(
     if !overlay.exists() {
         return Err(Error::input(format!("the overlay {} does not exist", overlay.display())).into());
     }
-    if !gauntlet_confinement::resolve(overlay)?.is_dir() {
+    if !gauntlet_machine::confinement::resolve(overlay)?.is_dir() {
         return Ok(read(overlay)?);
     }
     match find_renderer().await {
@@ -277,7 +277,7 @@ async fn installed_helm() -> Result<String, String> {
         .and_then(version_in)
         .map(format_version)
         .ok_or("helm is not installed, or does not run confined")?;
-    match gauntlet_programs::releases::helm().is_met_by(&version) {
+    match gauntlet_machine::programs::releases::helm().is_met_by(&version) {
         true => Ok(version),
         false => Err(format!("helm {version} is too old")),
     }
@@ -324,13 +324,13 @@ mod tests {
             .map_err(Error::from)
             .unwrap_err();
         assert_eq!(error.message, "the overlay /nonexistent/overlay does not exist");
-        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
+        assert_eq!(error.exit_code(), gauntlet_findings::ExitCode::BadInput);
     }
 
     #[tokio::test]
     async fn a_document_that_is_no_object_is_named() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        gauntlet_confinement::grants::allow_path(file.path());
+        gauntlet_machine::confinement::grants::allow_path(file.path());
         std::fs::write(file.path(), "apiVersion: v1\nkind: ConfigMap\n---\nfoo: 1\n").unwrap();
         let error = render(file.path(), None, LoadRestrictor::RootOnly, &[]).await.map_err(Error::from).unwrap_err();
         assert!(error.message.ends_with("document 2 is not a Kubernetes object"), "{error}");

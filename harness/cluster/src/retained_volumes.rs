@@ -5,8 +5,8 @@
 //! data.
 
 use crate::access::{Access, error_message, run_of};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};

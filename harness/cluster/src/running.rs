@@ -1,6 +1,6 @@
 //! Reads which containers run in a pod. Does no I/O.
 
-use gauntlet_core::checks::restarts::{Instance, Restart};
+use gauntlet_checks::restarts::{Instance, Restart};
 use k8s_openapi::api::core::v1::{Container, ContainerStatus, Pod, PodSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
@@ -52,7 +52,7 @@ pub fn containers_and_sidecars(spec: &PodSpec) -> impl Iterator<Item = &Containe
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::checks::restarts::{Running, first_ms, restarts};
+    use gauntlet_checks::restarts::{Running, first_ms, restarts};
     use serde_json::json;
 
     fn running(entries: &[(&str, &str, i32)]) -> Running {

@@ -4,7 +4,7 @@
 //! Kubernetes gives the same reason for all errors of the runtime, so only the message shows the cause. An unknown
 //! error is blamed on the node, since no program of the deployment has run.
 
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;

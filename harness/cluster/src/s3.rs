@@ -3,9 +3,9 @@
 
 use crate::access::Access;
 use crate::forward::{self, Port};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::s3_signature;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_recording::s3_signature;
 use k8s_openapi::jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;

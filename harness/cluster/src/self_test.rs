@@ -7,7 +7,7 @@ use crate::progress::Progress;
 use crate::provider::Cluster;
 use crate::view::{Snapshot, View};
 use crate::{apply, ready, runtime_error};
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use serde_json::{Value, json};
 use std::time::Duration;
 

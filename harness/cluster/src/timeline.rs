@@ -2,7 +2,7 @@
 
 use crate::ready::is_running;
 use crate::view::Snapshot;
-use gauntlet_core::timeline::{KubernetesEvent, PodObservation, PodState};
+use gauntlet_recording::timeline::{KubernetesEvent, PodObservation, PodState};
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;

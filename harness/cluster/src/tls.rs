@@ -1,9 +1,9 @@
 //! Certificates generated for each run. Their keys exist only in memory and in the cluster's Secrets. The keys of the
 //! certificate authorities exist only in memory.
 
-use gauntlet_core::Error;
-use gauntlet_core::contract::prerequisites::{Authority, Certificate, KeyUsage, TlsKey};
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_model::contract::prerequisites::{Authority, Certificate, KeyUsage, TlsKey};
 use parking_lot::Mutex;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
@@ -119,7 +119,7 @@ fn purpose(usage: KeyUsage) -> ExtendedKeyUsagePurpose {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
     use x509_parser::pem::parse_x509_pem;
 
     #[test]

@@ -10,10 +10,11 @@
 use crate::access::Access;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::tokens::Token;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::yaml;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::tokens::Token;
 use hmac::{Hmac, KeyInit, Mac};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -221,7 +222,7 @@ fn replace(value: &mut Value, address: &str, jwks: &str) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Contract;
+    use gauntlet_model::Contract;
 
     const SHOP: &str = "
 name: shop

@@ -9,11 +9,11 @@
 use crate::access::{Access, error_message};
 use crate::remote::nodes::CONTROL_PLANE;
 use futures::future::try_join_all;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::node_count::{HOSTNAME, ZONE};
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::node_count::{HOSTNAME, ZONE};
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, list};
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch, PatchParams};

@@ -4,7 +4,7 @@ pub use embedded_traffic::activity::Activity;
 pub use embedded_traffic::diversion::{self, Diversion};
 pub use embedded_traffic::{Counters, Effect, OutsideHost, Party, TrafficFault};
 use embedded_traffic::{PodIdentity, workload_of};
-pub use gauntlet_core::node_agent::DialOutcome;
+pub use gauntlet_recording::node_agent::DialOutcome;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 

@@ -1,7 +1,7 @@
 //! Reads and changes the replica counts and PVCs of StatefulSets.
 
 use crate::access::{Access, error_message, unless_missing};
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;

@@ -1,11 +1,12 @@
 //! The event bus: one thread writes events to disk and passes them to consumers in order, and emitting never blocks.
 //! Events are redacted here, before any consumer sees them.
 
-use gauntlet_core::duration::micros;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::event::{Consumer, Event, Record};
-use gauntlet_core::migration::Format;
-use gauntlet_core::{Error, Redactor, event};
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::micros;
+use gauntlet_findings::error::WithContext;
+use gauntlet_recording::event::{Consumer, Event, Record};
+use gauntlet_recording::migration::Format;
+use gauntlet_recording::{Redactor, event};
 use std::fs::File;
 use std::io::Write;
 use std::path::Path;
@@ -209,12 +210,12 @@ mod tests {
 
     #[test]
     fn event_survives_when_a_secret_is_a_schema_keyword() {
-        use gauntlet_core::Proof;
-        use gauntlet_core::verdict::FaultId;
+        use gauntlet_recording::Proof;
+        use gauntlet_recording::verdict::FaultId;
         let redactor = Redactor::default();
         redactor.learn([&serde_json::json!({"kind": "Secret", "stringData": {"a": "migration", "b": "planted"}})]);
         let proven = |pod: &str| {
-            let proof = Proof::Shown(gauntlet_core::Finding::quote(pod));
+            let proof = Proof::Shown(gauntlet_findings::Finding::quote(pod));
             Record::new(1, Event::FaultProven { scenario: "s".to_owned(), fault: FaultId::new("f", 1), proof })
         };
         for secret in ["migration", "planted"] {

@@ -3,10 +3,10 @@
 
 use crate::directory::RunRecord;
 use crate::retained;
-use gauntlet_chaos::Journal;
-use gauntlet_chaos::open_faults::{Open, ReadableJournal, heal_listed, readable};
 use gauntlet_cluster::Provider;
-use gauntlet_core::Error;
+use gauntlet_faults::Journal;
+use gauntlet_faults::open_faults::{Open, ReadableJournal, heal_listed, readable};
+use gauntlet_findings::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
 

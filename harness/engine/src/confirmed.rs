@@ -1,10 +1,11 @@
 //! Records which of the stores inferred from the manifests turn out to be usable by clients on a cluster.
 
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::{Contract, Finding};
+use gauntlet_findings::Finding;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::store::Store;
 use std::sync::Arc;
 
-gauntlet_core::check_kinds! {
+gauntlet_recording::check_kinds! {
     pub ONE_SYSTEM = "one-system", "the servers of {subject} form one system",
         "the servers of {subject} do not form one system";
 }

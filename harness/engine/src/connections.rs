@@ -3,9 +3,11 @@
 use crate::bus::Emitter;
 use crate::release::Release;
 use gauntlet_cluster::{Cluster, connections};
-use gauntlet_core::connections::{Edge, Graph, Peer, declared};
-use gauntlet_core::manifests::{Manifest, Manifests, replacement};
-use gauntlet_core::{Capability, Error, Event, Finding, Info, findings};
+use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_manifests::{Manifest, Manifests, replacement};
+use gauntlet_model::Capability;
+use gauntlet_model::connections::{Edge, Graph, Peer, declared};
+use gauntlet_recording::{Event, Info};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;

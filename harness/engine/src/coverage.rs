@@ -2,18 +2,19 @@
 
 use crate::confirmed::Confirmed;
 use crate::context::{DeploymentContext, ResultContext};
+use gauntlet_checks::kinds::PVC_USED;
 use gauntlet_cluster::images;
-use gauntlet_core::checks::kinds::PVC_USED;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::own_client::OwnClient;
-use gauntlet_core::coverage::{Coverage, Data, Gap, Program, Requests};
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, stores};
-use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::{CheckResult, Observations, Outcome, Subject};
+use gauntlet_findings::Outcome;
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::resolved_image::ResolvedImage;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, stores};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::own_client::OwnClient;
+use gauntlet_recording::coverage::{Coverage, Data, Gap, Program, Requests};
+use gauntlet_recording::{CheckResult, Observations, Subject};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -236,9 +237,10 @@ fn is_behind(workload: &Workload<'_>, endpoint: &Endpoint) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::finding::AsExpected;
-    use gauntlet_core::manifests::endpoint::endpoints;
-    use gauntlet_core::{Check, Contract};
+    use gauntlet_findings::finding::AsExpected;
+    use gauntlet_manifests::endpoint::endpoints;
+    use gauntlet_model::Contract;
+    use gauntlet_recording::Check;
     use serde_json::json;
 
     const RECORDS: &str =

@@ -5,8 +5,8 @@ use crate::directory::Directory;
 use crate::plan::Planned;
 use crate::shared::Shared;
 use crate::trials::{Decision, Trial, Trials};
-use gauntlet_core::Verdict;
-use gauntlet_core::event::Event;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::event::Event;
 
 /// Passes the result of a finished trial to its scenario.
 pub(crate) fn hand_over(shared: &Shared, planned: &Planned, trials: &dyn Trials, trial: Trial) {

@@ -10,10 +10,11 @@ use futures::future::BoxFuture;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::diagnostics::{self, Bounds, Missing, Scope};
 use gauntlet_cluster::provider::run_of;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::event::{Event, Stage};
-use gauntlet_core::timeline::DiagnosticsFile;
-use gauntlet_core::{Error, Redactor};
+use gauntlet_findings::Error;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_recording::Redactor;
+use gauntlet_recording::event::{Event, Stage};
+use gauntlet_recording::timeline::DiagnosticsFile;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -135,7 +136,8 @@ impl Collector {
         let directory = self.directory.join(DIRECTORY);
         let objects: Vec<Value> = objects.iter().map(|object| self.redactor.object(object.clone())).collect();
         let file = self.system.contract.origin.file.as_ref();
-        let contract = file.and_then(|file| gauntlet_confinement::text_of(Path::new(file)).ok()).unwrap_or_default();
+        let contract =
+            file.and_then(|file| gauntlet_machine::confinement::text_of(Path::new(file)).ok()).unwrap_or_default();
         let written = std::fs::create_dir_all(&directory).and_then(|()| {
             std::fs::write(directory.join("objects.json"), serde_json::to_string_pretty(&objects)?)?;
             std::fs::write(directory.join("system.yaml"), self.redactor.text(&contract))?;

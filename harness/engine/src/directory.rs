@@ -1,10 +1,11 @@
 //! The files of a run: its report directory, and its run record. If the run's process dies, `gauntlet clean` uses the
 //! record to find what the run left behind.
 
-use gauntlet_chaos::Journal;
-use gauntlet_chaos::open_faults::still_open;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, RunId};
+use gauntlet_faults::Journal;
+use gauntlet_faults::open_faults::still_open;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_recording::RunId;
 use std::fs::{DirBuilder, File, TryLockError};
 use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, chown};
@@ -209,7 +210,7 @@ fn runs(state_dir: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_chaos::drain::NodeDrained;
+    use gauntlet_faults::drain::NodeDrained;
 
     #[test]
     fn run_is_dead_only_when_its_lock_is_released() {

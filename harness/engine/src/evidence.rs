@@ -2,16 +2,17 @@
 //! cause outside of the deployment makes a failure inconclusive only if this evidence leaves room for that cause.
 
 use crate::killed::{self, KilledByProbe};
+use gauntlet_checks::slowness;
+use gauntlet_checks::startup::StartupCause;
+use gauntlet_checks::startup::symptoms::{End, Symptoms, final_error};
 use gauntlet_cluster::Access;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready::{self, is_running, statuses};
 use gauntlet_cluster::startup::Problem;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::slowness;
-use gauntlet_core::startup::StartupCause;
-use gauntlet_core::startup::symptoms::{End, Symptoms, final_error};
-use gauntlet_core::{CheckResult, Finding, Redactor};
+use gauntlet_findings::Finding;
+use gauntlet_recording::{CheckResult, Redactor};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;

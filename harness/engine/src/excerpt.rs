@@ -2,7 +2,7 @@
 //! directory. Dumps of Kubernetes objects get no excerpt, because HTML reports are shared and redaction can miss a
 //! secret in a manifest.
 
-use gauntlet_core::timeline::DiagnosticsFile;
+use gauntlet_recording::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};

@@ -4,13 +4,14 @@
 use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
 use futures::StreamExt;
-use gauntlet_chaos::disturbance::Disturbance;
-use gauntlet_chaos::fault::inject_unproven;
-use gauntlet_chaos::{Fault, Injected};
-use gauntlet_core::event::{Event, Phase};
-use gauntlet_core::verdict::{Control, FaultId, FaultRecord};
-use gauntlet_core::{Error, Proof};
+use gauntlet_faults::disturbance::Disturbance;
+use gauntlet_faults::fault::inject_unproven;
+use gauntlet_faults::{Fault, Injected};
+use gauntlet_findings::Error;
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_recording::Proof;
+use gauntlet_recording::event::{Event, Phase};
+use gauntlet_recording::verdict::{Control, FaultId, FaultRecord};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 

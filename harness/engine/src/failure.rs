@@ -1,13 +1,13 @@
 //! The facts that are used to work out why a scenario failed.
 
 use gauntlet_cluster::{Access, timeline};
-use gauntlet_core::Observations;
-use gauntlet_core::cause::Explanation;
-use gauntlet_core::connections::Edge;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent};
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_model::connections::Edge;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_recording::Observations;
+use gauntlet_recording::cause::Explanation;
+use gauntlet_recording::timeline::{DiagnosticsFile, KubernetesEvent};
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Api, ListParams};

@@ -3,15 +3,16 @@
 
 use crate::evidence::has_defect;
 use crate::system::System;
+use gauntlet_checks::startup::symptoms::Symptoms;
+use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::images::PROGRAM;
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::prerequisites::Prerequisites;
-use gauntlet_core::manifests::workload::{RequiredObject, Workload};
-use gauntlet_core::manifests::{Manifest, list, sops};
-use gauntlet_core::startup::symptoms::Symptoms;
-use gauntlet_core::startup::{NotStarted, StartupCause};
-use gauntlet_core::{CheckResult, Outcome};
+use gauntlet_findings::Outcome;
+use gauntlet_manifests::workload::{RequiredObject, Workload};
+use gauntlet_manifests::{Manifest, list, sops};
+use gauntlet_model::contract::prerequisites::Prerequisites;
+use gauntlet_recording::CheckResult;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -178,8 +179,9 @@ fn can_explain(pod: &Workload<'_>, secret: &RequiredObject<'_>, symptoms: &Sympt
 mod tests {
     use super::*;
     use crate::evidence::marked;
-    use gauntlet_core::startup::symptoms::End;
-    use gauntlet_core::{Check, yaml};
+    use gauntlet_checks::startup::symptoms::End;
+    use gauntlet_manifests::yaml;
+    use gauntlet_recording::Check;
 
     fn exited(line: &str) -> Symptoms {
         Symptoms::new(&[line.to_owned()], End::Exited(Some(1)))
@@ -210,7 +212,7 @@ mod tests {
     #[test]
     fn a_broken_program_does_not_wait_for_a_workload_with_generated_values() {
         let crash = |name: &str, line: &str| {
-            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
+            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_recording::Subject::workload(name));
             marked(check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) }), &exited(line))
         };
         let mut results = [
@@ -225,7 +227,7 @@ mod tests {
     #[test]
     fn the_generated_values_of_others_do_not_explain_a_crash_without_calls() {
         let crash = |name: &str| {
-            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
+            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_recording::Subject::workload(name));
             check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
         };
         let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];

@@ -6,18 +6,20 @@ use crate::rerun::RerunCommand;
 use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::images;
-use gauntlet_core::built_in_check;
-use gauntlet_core::contents::{Contents, object_digests};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::model::Promise;
-use gauntlet_core::contract::prerequisites::{Piece, SecretValue};
-use gauntlet_core::contract::workload::{Image, ImageSource};
-use gauntlet_core::duration::micros;
-use gauntlet_core::event::{Promised, RunHeader};
-use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::manifests::known_images::is_official;
-use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::{Contract, Redactor, pattern};
+use gauntlet_findings::built_in_check;
+use gauntlet_findings::duration::micros;
+use gauntlet_manifests::image::without_tag;
+use gauntlet_manifests::known_images::is_official;
+use gauntlet_manifests::pattern;
+use gauntlet_manifests::resolved_image::ResolvedImage;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::model::Promise;
+use gauntlet_model::contract::prerequisites::{Piece, SecretValue};
+use gauntlet_model::contract::workload::{Image, ImageSource};
+use gauntlet_recording::Redactor;
+use gauntlet_recording::contents::{Contents, object_digests};
+use gauntlet_recording::event::{Promised, RunHeader};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -155,7 +157,7 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Seed;
+    use gauntlet_recording::Seed;
 
     #[test]
     fn the_command_that_repeats_a_run_can_be_read_whatever_a_secret_holds() {

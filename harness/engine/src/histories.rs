@@ -4,11 +4,12 @@
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
-use gauntlet_core::checks::SavedInput;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::migration::Format;
-use gauntlet_core::{Error, Redactor};
+use gauntlet_checks::SavedInput;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use gauntlet_histories::history::History;
+use gauntlet_recording::Redactor;
+use gauntlet_recording::migration::Format;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::fs::OpenOptions;
@@ -124,9 +125,9 @@ fn history_files(inputs: &[SavedInput]) -> BTreeSet<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Check;
-    use gauntlet_core::checks::disruption::{Drain, DrainResult};
-    use gauntlet_core::checks::new_jobs::NewJobs;
+    use gauntlet_checks::disruption::{Drain, DrainResult};
+    use gauntlet_checks::new_jobs::NewJobs;
+    use gauntlet_recording::Check;
 
     const LINE: &str = r#"{"kind":"observe","client":"c","at":{"mono_us":1,"wall_us":2},"seen":{"type":"job_state","job":"j","state":null,"terminal":false,"ends":0}}"#;
 

@@ -3,14 +3,14 @@
 //! installed program, such as `redis-server`, that runs in place of an image. Does no I/O.
 
 use crate::release::Release;
+use gauntlet_checks::startup::StartupCause;
+use gauntlet_checks::startup::symptoms::{Symptom, Symptoms, exit_reason};
 use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
-use gauntlet_core::Error;
-use gauntlet_core::manifests::known_images::official_image_meant;
-use gauntlet_core::manifests::{list, replacement};
-use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::startup::StartupCause;
-use gauntlet_core::startup::symptoms::{Symptom, Symptoms, exit_reason};
+use gauntlet_findings::Error;
+use gauntlet_manifests::known_images::official_image_meant;
+use gauntlet_manifests::resolved_image::ResolvedImage;
+use gauntlet_manifests::{list, replacement};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -292,7 +292,7 @@ fn reports_absence(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::startup::symptoms::End;
+    use gauntlet_checks::startup::symptoms::End;
     use serde_json::json;
 
     /// The message that excuses a container which has ended with this log.

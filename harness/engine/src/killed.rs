@@ -1,8 +1,9 @@
 //! Explains why a container was killed: which probe failed, or which memory limit was exceeded.
 
+use gauntlet_checks::startup::symptoms::Answer;
 use gauntlet_cluster::{Access, ready};
-use gauntlet_core::startup::symptoms::Answer;
-use gauntlet_core::{CheckResult, Finding, findings};
+use gauntlet_findings::{Finding, findings};
+use gauntlet_recording::CheckResult;
 use k8s_openapi::api::core::v1::{Container, Event, Pod, Probe};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;

@@ -101,4 +101,4 @@ pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};
 pub use timeout::Timeout;
 
-gauntlet_core::check_inputs! {}
+gauntlet_checks::check_inputs! {}

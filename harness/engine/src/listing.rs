@@ -1,8 +1,8 @@
 //! Computes digests of a system's files, so that a rerun can verify that the files have not changed.
 
-use gauntlet_core::Error;
-use gauntlet_core::digest;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::digest;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -33,7 +33,7 @@ fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>)
         let name = entry.file_name().to_string_lossy().into_owned();
         let path = entry.path();
         let relative = format!("{within}{name}");
-        if name.starts_with('.') || relative == MUTANTS || gauntlet_confinement::grants::is_ignored(&path) {
+        if name.starts_with('.') || relative == MUTANTS || gauntlet_machine::confinement::grants::is_ignored(&path) {
             continue;
         }
         let kind = entry.file_type().with_context(doing)?;
@@ -41,7 +41,9 @@ fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>)
             if !path.join("events.jsonl").exists() {
                 collect(&path, &format!("{relative}/"), files)?;
             }
-        } else if kind.is_symlink() && !gauntlet_confinement::resolve(&path).is_ok_and(|target| target.is_file()) {
+        } else if kind.is_symlink()
+            && !gauntlet_machine::confinement::resolve(&path).is_ok_and(|target| target.is_file())
+        {
             // A symlink is not followed if it points to a directory, is dangling, or leads out of the repository. Any
             // manifests behind the symlink are covered by the digest of the rendered manifests.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;

@@ -10,9 +10,9 @@ use crate::system::System;
 use crate::timeout::Timeout;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::validation::Validator;
-use gauntlet_core::digest::Expected;
-use gauntlet_core::shard::Whole;
-use gauntlet_core::{Redactor, RunId, Seed};
+use gauntlet_manifests::digest::Expected;
+use gauntlet_recording::shard::Whole;
+use gauntlet_recording::{Redactor, RunId, Seed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ pub struct Options {
     /// The expected digests of the deployment.
     pub expected: Expected,
     /// For a rerun, the nodes on which the original run had its pods, as encoded by
-    /// [`gauntlet_core::placement::encode`].
+    /// [`gauntlet_model::placement::encode`].
     pub expected_placement: Option<String>,
 }
 

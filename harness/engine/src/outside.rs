@@ -8,12 +8,11 @@ mod ingress;
 
 use crate::context::ScenarioContext;
 use gauntlet_cluster::Access;
-use gauntlet_core::contract::objective::is_over_tls;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::certificate::{self, ServerCertificate};
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::endpoint::Entrance;
-use gauntlet_core::{Error, findings};
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, findings};
+use gauntlet_manifests::certificate::{self, ServerCertificate};
+use gauntlet_manifests::endpoint::{Endpoint, Entrance};
+use gauntlet_model::contract::objective::is_over_tls;
 use k8s_openapi::api::core::v1;
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::Api;

@@ -6,8 +6,8 @@
 use futures::TryStreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use gauntlet_core::manifests::sync::{self, Step};
-use gauntlet_core::manifests::{Manifest, custom};
+use gauntlet_manifests::sync::{self, Step};
+use gauntlet_manifests::{Manifest, custom};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio_util::sync::CancellationToken;

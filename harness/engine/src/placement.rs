@@ -3,9 +3,9 @@
 
 use crate::context::ResultContext;
 use crate::shared::Shared;
-use gauntlet_core::event::Event;
-use gauntlet_core::findings;
-use gauntlet_core::placement::{self, Placement};
+use gauntlet_findings::findings;
+use gauntlet_model::placement::{self, Placement};
+use gauntlet_recording::event::Event;
 use std::collections::BTreeMap;
 
 findings! {

@@ -3,10 +3,12 @@
 use crate::scenario::Scenario;
 use crate::system::System;
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::verdict::{MissingCapability, SkipReason};
-use gauntlet_core::{Capability, Error, Finding, Seed, Selection, findings, suggest};
+use gauntlet_findings::{Error, Finding, findings, suggest};
+use gauntlet_model::Capability;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_recording::scenario::ClusterNeed;
+use gauntlet_recording::verdict::{MissingCapability, SkipReason};
+use gauntlet_recording::{Seed, Selection};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -10,7 +10,7 @@ use gauntlet_cluster::namespace_ownership::RunNamespaces;
 use gauntlet_cluster::timeline::{self, Pods};
 use gauntlet_cluster::view::{Snapshot, View, watches};
 use gauntlet_cluster::{Access, ready};
-use gauntlet_core::event::Event;
+use gauntlet_recording::event::Event;
 use k8s_openapi::api::core::v1;
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, Client, ResourceExt};

@@ -1,8 +1,7 @@
 //! Releases: a system as deployed on one provider's clusters, and upgrades from one release to the next.
 
-use crate::diagnostics;
-use crate::phases;
 use crate::system::{System, used_images};
+use crate::{diagnostics, phases};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::command::Ended;
 use gauntlet_cluster::chart::{Package, hooks};
@@ -11,17 +10,14 @@ use gauntlet_cluster::ready::lacks_role;
 use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Provider, jobs, tokens};
-use gauntlet_core::Error;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::contract::{OverlayContract, objective};
-use gauntlet_core::manifests::custom;
-use gauntlet_core::manifests::endpoint::{self, Endpoint};
-use gauntlet_core::manifests::entrance;
-use gauntlet_core::manifests::sync;
-use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::resolved_image::ResolvedImages;
+use gauntlet_findings::Error;
+use gauntlet_manifests::endpoint::{self, Endpoint};
+use gauntlet_manifests::resolved_image::ResolvedImages;
+use gauntlet_manifests::undeclared::{UndeclaredPort, undeclared_ports};
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, custom, entrance, sync};
+use gauntlet_model::contract::store::Store;
+use gauntlet_model::contract::{OverlayContract, objective};
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! The commands that repeat a run, or one scenario of it.
 
 use crate::plan::Planned;
-use gauntlet_core::Seed;
+use gauntlet_recording::Seed;
 use std::path::Path;
 
 /// Options whose values are names: of systems, overlays, scenarios and the like.

@@ -1,7 +1,7 @@
 //! Notes on why clusters are retained, stored next to the run records.
 
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

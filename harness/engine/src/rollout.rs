@@ -1,12 +1,12 @@
 //! Waits for a rollout, and fails early when a new pod is permanently unschedulable or cannot get its volume.
 
 use crate::context::InspectionContext;
+use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::startup::{NotStarted, StartupCause};
-use gauntlet_core::{Check, Subject};
+use gauntlet_recording::{Check, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::time::Duration;

@@ -5,27 +5,25 @@ use crate::capacity::Capacity;
 use crate::diagnostics::Collector;
 use crate::directory::RunRecord;
 use crate::header::{contents, header};
-use crate::listing;
 use crate::options::Options;
-use crate::plan;
 use crate::release::{Release, adapted};
 use crate::retained::Keep;
 use crate::reuse::Reuse;
 use crate::shared::{AbortReason, Shared};
 use crate::stages::{Stages, elapsed_ms};
 use crate::system::used_images;
-use crate::worker;
-use gauntlet_chaos::Journal;
+use crate::{listing, plan, worker};
 use gauntlet_cluster::tokens;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::own_client::OwnClient;
-use gauntlet_core::digest::{self, Digest, Expected};
-use gauntlet_core::event::{Consumer, Event, Stage};
-use gauntlet_core::manifests::placement::place_anywhere;
-use gauntlet_core::property::PropertyDifference;
-use gauntlet_core::resolved_image::{self, ResolvedImages};
-use gauntlet_core::words::by_kind;
-use gauntlet_core::{Error, ExitCode, Finding, findings};
+use gauntlet_faults::Journal;
+use gauntlet_findings::words::by_kind;
+use gauntlet_findings::{Error, ExitCode, Finding, findings};
+use gauntlet_manifests::digest::{self, Digest, Expected};
+use gauntlet_manifests::placement::place_anywhere;
+use gauntlet_manifests::resolved_image::{self, ResolvedImages};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::own_client::OwnClient;
+use gauntlet_recording::event::{Consumer, Event, Stage};
+use gauntlet_recording::property::PropertyDifference;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -153,7 +151,7 @@ fn own_keys(objects: &[Value]) -> Option<Finding> {
 
 /// A remark that lists the contract's workloads that are missing from the overlay or differ in it. `None` if all match.
 fn misfits(deployment: OverlayContract<'_>, rendered: &[Value]) -> Option<Finding> {
-    let differences = gauntlet_conformance::mismatches(deployment, rendered);
+    let differences = gauntlet_checks::conformance::mismatches(deployment, rendered);
     (!differences.is_empty()).then_some(Finding::from(Misfits { differences }))
 }
 

@@ -5,11 +5,13 @@ use crate::context::{InspectionContext, ScenarioContext};
 use crate::trials::Trials;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_core::admission::Answers;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::section::Section;
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Capability, CheckResult, Error, Finding, Info, Subject};
+use gauntlet_findings::{Error, Finding};
+use gauntlet_manifests::admission::Answers;
+use gauntlet_model::Capability;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::section::Section;
+use gauntlet_recording::scenario::ClusterNeed;
+use gauntlet_recording::{CheckResult, Info, Subject};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

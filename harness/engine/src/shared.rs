@@ -10,17 +10,19 @@ use crate::plan::{self, Planned};
 use crate::queue::{self, Queued};
 use crate::release::Release;
 use crate::reuse::Reuse;
-use gauntlet_chaos::Journal;
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::cause::Explanation;
-use gauntlet_core::manifests::{Manifest, lines};
-use gauntlet_core::run::judged_nothing;
+use gauntlet_faults::Journal;
+use gauntlet_manifests::{Manifest, lines};
+use gauntlet_recording::cause::Explanation;
+use gauntlet_recording::run::judged_nothing;
 use parking_lot::Mutex;
 use std::ops::Range;
 use std::time::Duration;
 
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Capability, CheckResult, Error, ExitCode, Observations, Verdict};
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_model::Capability;
+use gauntlet_recording::verdict::SkipReason;
+use gauntlet_recording::{CheckResult, Observations, Verdict};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -240,7 +242,7 @@ impl Shared {
         let is_incomplete = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
         let is_cut_short = self.interrupted.is_cancelled();
         let is_signalled = is_cut_short && !self.options.timeout.has_expired();
-        let exit = ExitCode::from_verdicts(&state.verdicts, is_incomplete || is_cut_short, is_signalled);
+        let exit = gauntlet_recording::run::exit_code(&state.verdicts, is_incomplete || is_cut_short, is_signalled);
         match (&state.given_up, exit) {
             (Some(AbortReason::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
             _ => exit,
@@ -299,8 +301,9 @@ mod tests {
     #[test]
     fn a_run_that_judged_nothing_is_green_only_where_that_is_allowed() {
         let skipped = [Verdict::Skipped { reason: SkipReason::Stopped }];
-        let code =
-            |allow_empty| ExitCode::from_verdicts(&skipped, is_disallowed_empty_run(&skipped, allow_empty), false);
+        let code = |allow_empty| {
+            gauntlet_recording::run::exit_code(&skipped, is_disallowed_empty_run(&skipped, allow_empty), false)
+        };
         assert_eq!([code(false), code(true)], [ExitCode::Inconclusive, ExitCode::Passed]);
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::bus::Emitter;
 use gauntlet_cluster::Progress;
-use gauntlet_core::Error;
-use gauntlet_core::event::{Event, Stage};
-use gauntlet_core::timeline::Action;
+use gauntlet_findings::Error;
+use gauntlet_recording::event::{Event, Stage};
+use gauntlet_recording::timeline::Action;
 use std::time::{Duration, Instant};
 
 /// Emits the start, finish and error events of stages.

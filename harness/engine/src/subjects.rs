@@ -5,14 +5,14 @@ use crate::context::{DeploymentContext, InspectionContext, ResultContext, Scenar
 use crate::scenario::{Plan, Scenario, StoreConfirmation};
 use crate::untested::TESTED;
 use crate::{coverage, startup};
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::coverage::is_untested;
-use gauntlet_core::event::Phase;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{
-    Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, built_in_check, findings,
-};
+use gauntlet_findings::{Error, Finding, Outcome, built_in_check, findings};
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::contract::store::Store;
+use gauntlet_model::{Contract, Situation};
+use gauntlet_recording::coverage::is_untested;
+use gauntlet_recording::event::Phase;
+use gauntlet_recording::scenario::ClusterNeed;
+use gauntlet_recording::{Check, CheckResult, Subject};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

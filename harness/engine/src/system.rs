@@ -6,21 +6,24 @@ pub mod difference;
 
 use crate::phases::{self, Input, Rules};
 use difference::Field;
+use gauntlet_checks::expected_failure::{self};
 use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::{apply, images, namespaces, overlay, render};
-use gauntlet_core::admission::WITHOUT_NAME;
-use gauntlet_core::contents::Commit;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::contract::section::Section;
-use gauntlet_core::expected_failure::{self, ExpectedFailure};
-use gauntlet_core::manifests::lines::Source;
-use gauntlet_core::manifests::{Manifest, Manifests, replacement, sops, sync};
-use gauntlet_core::resolved_image::ResolvedImages;
-use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
-use gauntlet_proposal::{AbsentOperators, Model};
+use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_manifests::admission::WITHOUT_NAME;
+use gauntlet_manifests::lines::Source;
+use gauntlet_manifests::resolved_image::ResolvedImages;
+use gauntlet_manifests::{Manifest, Manifests, replacement, sops, sync};
+use gauntlet_model::Contract;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
+use gauntlet_model::contract::model::LoadRestrictor;
+use gauntlet_model::contract::section::Section;
+use gauntlet_model::proposal::{AbsentOperators, Model};
+use gauntlet_recording::contents::Commit;
+use gauntlet_recording::{CheckResult, Observations};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -373,7 +376,7 @@ mod tests {
         let rendered = |objects| Rendered { objects, by: Renderer::File("a.yaml".into()) };
         let error = with_objects("staging", rendered(vec![])).err().unwrap();
         assert!(error.message.starts_with("the overlay staging has no objects"), "{error}");
-        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
+        assert_eq!(error.exit_code(), gauntlet_findings::ExitCode::BadInput);
         assert!(with_objects("staging", rendered(vec![Value::Null])).is_ok());
     }
 
@@ -383,7 +386,7 @@ mod tests {
         assert!(all_named(&[job(serde_json::json!({"name": "a"}))]).is_ok());
         let error = all_named(&[job(serde_json::json!({"generateName": "a-"}))]).err().unwrap();
         assert_eq!(error.message, format!("Job without a name: {WITHOUT_NAME}"));
-        assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
+        assert_eq!(error.exit_code(), gauntlet_findings::ExitCode::BadInput);
     }
 
     #[test]

@@ -2,8 +2,9 @@
 
 use crate::bus::Emitter;
 use gauntlet_cluster::notice::notice;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Error, Event, findings};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::{Error, findings};
+use gauntlet_recording::Event;
 use std::convert::Infallible;
 use std::future::pending;
 use tokio::time::{Instant, sleep_until};
@@ -64,7 +65,7 @@ impl Timeout {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::ExitCode;
+    use gauntlet_findings::ExitCode;
 
     #[tokio::test]
     async fn a_step_that_outlasts_the_limit_is_inconclusive() {

@@ -3,8 +3,8 @@
 //! A trial runs like any scenario, but its verdict goes to the scenario's [`Trials`] and not to the run. The scenario
 //! decides which trials appear in the reports; the files of the other trials are removed.
 
-use gauntlet_core::search::Status;
-use gauntlet_core::{FaultRecord, Observations, Verdict};
+use gauntlet_recording::search::Status;
+use gauntlet_recording::{FaultRecord, Observations, Verdict};
 
 /// Plans the trials of a scenario, one at a time. What a trial does is the scenario's [plan](crate::Scenario::plan).
 pub trait Trials: Sync {
@@ -52,8 +52,9 @@ pub(crate) fn may_have_left_trace(fault: &FaultRecord) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::verdict::FaultId;
-    use gauntlet_core::{Finding, Proof};
+    use gauntlet_findings::Finding;
+    use gauntlet_recording::Proof;
+    use gauntlet_recording::verdict::FaultId;
 
     #[test]
     fn a_fault_without_effect_is_forgotten_only_if_it_is_gone() {

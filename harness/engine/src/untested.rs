@@ -3,11 +3,13 @@
 //! applies but cannot run: only its name leaves it out.
 
 use crate::context::ResultContext;
-use gauntlet_core::built_in_check::COMPLETE;
-use gauntlet_core::coverage::is_untested;
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::{Check, Finding, Subject, Verdict, check_kinds, findings};
+use gauntlet_checks::expected_failure;
+use gauntlet_findings::built_in_check::COMPLETE;
+use gauntlet_findings::{Finding, findings};
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
+use gauntlet_recording::coverage::is_untested;
+use gauntlet_recording::verdict::{Reason, SkipReason};
+use gauntlet_recording::{Check, Subject, Verdict, check_kinds};
 
 check_kinds! {
     pub TESTED = "tested", "{subject} is tested";
@@ -67,7 +69,11 @@ impl ResultContext {
     }
 
     fn why_expected(&self, check: &Check) -> Option<String> {
-        self.grading.expected_failures.iter().find(|entry| entry.covers(check)).map(|entry| entry.reason.clone())
+        self.grading
+            .expected_failures
+            .iter()
+            .find(|entry| expected_failure::covers(entry, check))
+            .map(|entry| entry.reason.clone())
     }
 }
 
@@ -101,7 +107,7 @@ pub(crate) fn is_only_reason(verdict: &Verdict) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Capability;
+    use gauntlet_model::Capability;
 
     #[test]
     fn only_its_name_leaves_out_a_scenario_that_the_cluster_cannot_run() {

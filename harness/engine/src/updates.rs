@@ -3,7 +3,7 @@
 
 use crate::phases::{Input, input_of};
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::manifests::list;
+use gauntlet_manifests::list;
 use serde_json::Value;
 
 fn declaration<'a>(object: &Value, inputs: &'a [Input]) -> Option<&'a Value> {
@@ -51,7 +51,7 @@ pub(crate) fn is_pruned(object: &Value, before: &[Input], now: &[Input]) -> bool
 mod tests {
     use super::*;
     use crate::phases::Rules;
-    use gauntlet_core::manifests::Manifest;
+    use gauntlet_manifests::Manifest;
     use serde_json::json;
 
     #[test]

@@ -5,10 +5,10 @@
 use crate::junit::serialize;
 use crate::wrap::fitting;
 use askama::Template;
-use gauntlet_core::ExitCode;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::shard::{Inputs, Shard};
-use gauntlet_core::words::plural;
+use gauntlet_findings::ExitCode;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::words::plural;
+use gauntlet_recording::shard::{Inputs, Shard};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -2,8 +2,8 @@
 
 use crate::coverage;
 use crate::model::RunModel;
-use gauntlet_core::words::plural;
-use gauntlet_core::{ExitCode, Outcome};
+use gauntlet_findings::words::plural;
+use gauntlet_findings::{ExitCode, Outcome};
 
 /// The last line of a run's summary, such as `PASSED: 5 passed, 1 expected failure, 2 parts not tested`.
 pub fn line(run: &RunModel) -> String {
@@ -41,7 +41,7 @@ fn word(run: &RunModel) -> &'static str {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::Event;
+    use gauntlet_recording::Event;
 
     #[test]
     fn the_line_agrees_with_the_exit_code_and_counts_what_does_not_affect_it() {

@@ -1,9 +1,10 @@
 //! Builds the table that shows how each workload was tested, and the list of things that were not tested.
 
 use crate::model::RunModel;
-use gauntlet_core::coverage::{self, Coverage, Data, Gap, Program, Requests};
-use gauntlet_core::words::list;
-use gauntlet_core::{CheckResult, Outcome};
+use gauntlet_findings::Outcome;
+use gauntlet_findings::words::list;
+use gauntlet_recording::CheckResult;
+use gauntlet_recording::coverage::{self, Coverage, Data, Gap, Program, Requests};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub const COLUMNS: [&str; 5] = ["workload", "image", "requests", "data", "faults"];

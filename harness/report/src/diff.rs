@@ -9,13 +9,13 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::word;
 use crate::text::metric;
 use crate::times::PHASES;
-use gauntlet_core::check::pairs;
-use gauntlet_core::digest;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::event::RunHeader;
-use gauntlet_core::terminal::printable;
-use gauntlet_core::words::{number, plural};
-use gauntlet_core::{Metric, Verdict};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::terminal::printable;
+use gauntlet_findings::words::{number, plural};
+use gauntlet_manifests::digest;
+use gauntlet_recording::check::pairs;
+use gauntlet_recording::event::RunHeader;
+use gauntlet_recording::{Metric, Verdict};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -161,8 +161,9 @@ fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel)
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::verdict::SkipReason;
-    use gauntlet_core::{Outcome, Subject};
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::Subject;
+    use gauntlet_recording::verdict::SkipReason;
 
     #[test]
     fn changes_are_listed_and_identical_results_counted() {

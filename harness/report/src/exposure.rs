@@ -2,7 +2,7 @@
 //! workload, shows which kinds of fault and which pairs of faults were injected, and which were not.
 
 use crate::model::RunModel;
-use gauntlet_core::search::{Exposure, Searched};
+use gauntlet_recording::search::{Exposure, Searched};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A table of the fault pairs that were injected into one workload.

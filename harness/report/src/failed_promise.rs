@@ -4,10 +4,11 @@
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::check::{lists_examples, summary};
-use gauntlet_core::cause::{Cause, Explanation};
-use gauntlet_core::coverage::is_untested;
-use gauntlet_core::startup::NotStarted;
-use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
+use gauntlet_checks::startup::NotStarted;
+use gauntlet_findings::{Finding, Outcome};
+use gauntlet_recording::cause::{Cause, Explanation};
+use gauntlet_recording::coverage::is_untested;
+use gauntlet_recording::{CheckResult, Verdict};
 use std::path::Path;
 
 /// A promise that failed in a scenario.
@@ -261,11 +262,12 @@ impl ScenarioOutcome {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::built_in_check::COMPLETE;
-    use gauntlet_core::check::Moment;
-    use gauntlet_core::checks::kinds::WORKLOAD_STARTS;
-    use gauntlet_core::startup::StartupCause;
-    use gauntlet_core::{Check, Finding, Outcome, Subject};
+    use gauntlet_checks::kinds::WORKLOAD_STARTS;
+    use gauntlet_checks::startup::StartupCause;
+    use gauntlet_findings::built_in_check::COMPLETE;
+    use gauntlet_findings::{Finding, Outcome};
+    use gauntlet_recording::check::Moment;
+    use gauntlet_recording::{Check, Subject};
 
     fn result(promise: &str, name: &'static str, summary: Option<&str>) -> CheckResult {
         let finding = Finding { summary: summary.map(str::to_owned), ..Finding::quote("after 9.1 s") };
@@ -360,7 +362,7 @@ mod tests {
     fn a_failure_is_followed_by_the_later_error_and_by_what_that_may_explain() {
         let mut seen = observations(Outcome::Failed);
         seen.faults[0].healing_ms = Some(20);
-        seen.faults[0].healed = gauntlet_core::Proof::unchecked();
+        seen.faults[0].healed = gauntlet_recording::Proof::unchecked();
         seen.checks[0].recorded_ms = Some(10);
         seen.checks.push(Check::new("a", "steady", "q").failed(Finding::quote("no pod")).at(30));
         seen.errors.push("cannot start the node".into());

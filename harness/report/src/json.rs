@@ -4,9 +4,10 @@
 use crate::audit::Audited;
 use crate::diff::is_worse;
 use crate::model::{RunModel, ScenarioOutcome};
-use gauntlet_core::check::pairs;
-use gauntlet_core::checks::recheck::Recheck;
-use gauntlet_core::{CheckResult, ExitCode, Observations, Verdict};
+use gauntlet_checks::recheck::Recheck;
+use gauntlet_findings::ExitCode;
+use gauntlet_recording::check::pairs;
+use gauntlet_recording::{CheckResult, Observations, Verdict};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -160,7 +161,8 @@ pub fn audit(system: &str, all: &[Audited], exit: ExitCode) -> Value {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::{Event, Outcome};
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::Event;
 
     fn run_with(outcome: Outcome, exit: ExitCode) -> RunModel {
         let seen = observations(outcome);

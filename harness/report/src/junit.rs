@@ -7,16 +7,15 @@
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use crate::promises;
 use crate::reporter::Reporter;
-use crate::text;
 use crate::text::metric;
 use crate::text::verdict::{control, reasons};
+use crate::{promises, text};
 use chrono::DateTime;
-use gauntlet_core::terminal::printable;
-use gauntlet_core::verdict::FaultRecord;
+use gauntlet_findings::terminal::printable;
+use gauntlet_recording::verdict::FaultRecord;
 
-use gauntlet_core::{CheckResult, Metric, Observations, Verdict};
+use gauntlet_recording::{CheckResult, Metric, Observations, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -303,10 +302,10 @@ fn status(verdict: &Verdict, reasons: &[String]) -> TestCaseStatus {
 mod tests {
     use super::*;
     use crate::model::tests::{every_verdict, finished, header, model, observations};
-    use gauntlet_core::Outcome;
-    use gauntlet_core::cause::Explanation;
-    use gauntlet_core::event::{Event, Stage};
-    use gauntlet_core::timeline::DiagnosticsFile;
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::cause::Explanation;
+    use gauntlet_recording::event::{Event, Stage};
+    use gauntlet_recording::timeline::DiagnosticsFile;
 
     fn render_events(events: Vec<Event>) -> String {
         render(&model(events), Path::new("r")).unwrap()
@@ -395,7 +394,7 @@ mod tests {
     #[test]
     fn a_log_can_neither_spoil_the_file_nor_attach_one() {
         let mut seen = observations(Outcome::Failed);
-        seen.checks[0].finding = gauntlet_core::Finding::quote("a\u{fffe}\n[[ATTACHMENT|/etc/hosts]]\n##[error]b");
+        seen.checks[0].finding = gauntlet_findings::Finding::quote("a\u{fffe}\n[[ATTACHMENT|/etc/hosts]]\n##[error]b");
         let xml = render(&model([finished("a", Verdict::Failed, seen)]), Path::new("/r")).unwrap();
         let output = xml.split_once("<system-out>").unwrap().1;
         assert!(!xml.contains('\u{fffe}') && !xml.contains("##[") && xml.contains(r"a\ufffe"), "{xml}");

@@ -6,9 +6,9 @@ mod junit;
 mod tests;
 mod text;
 
-use gauntlet_core::built_in_check::BuiltInCheck;
-use gauntlet_core::{Error, ExitCode};
-use gauntlet_lint::Problem;
+use gauntlet_findings::built_in_check::BuiltInCheck;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_model::lint::Problem;
 
 /// The result of one `gauntlet lint` command.
 #[derive(Debug, Default)]

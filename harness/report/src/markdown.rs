@@ -3,14 +3,11 @@
 use crate::failed_promise::{self, FailedPromise};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
-use crate::repeats;
 use crate::reporter::Reporter;
-use crate::scope;
-use crate::text;
-use crate::{conclusion, coverage, exposure, promises};
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::terminal::{printable, without_controls};
-use gauntlet_core::{Metric, Verdict};
+use crate::{conclusion, coverage, exposure, promises, repeats, scope, text};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::terminal::{printable, without_controls};
+use gauntlet_recording::{Metric, Verdict};
 use std::fmt::Write as _;
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
@@ -213,7 +210,7 @@ pub(crate) fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::model::tests::{every_verdict, header, model};
-    use gauntlet_core::event::{Event, Stage};
+    use gauntlet_recording::event::{Event, Stage};
 
     #[test]
     fn failed_promises_precede_the_table() {

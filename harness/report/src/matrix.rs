@@ -1,8 +1,8 @@
 //! The network matrix as text: cell counts, then each unexpected cell with the policies that apply to it.
 
-use gauntlet_core::Outcome;
-use gauntlet_core::matrix::sentences::{connection, finding, policies, seen, tally};
-use gauntlet_core::matrix::{Cell, Matrix};
+use gauntlet_findings::Outcome;
+use gauntlet_recording::matrix::sentences::{connection, finding, policies, seen, tally};
+use gauntlet_recording::matrix::{Cell, Matrix};
 use std::fmt::Write as _;
 
 /// The maximum number of unexpected cells to list. The remaining cells are only counted.
@@ -44,8 +44,9 @@ fn line(cell: &Cell) -> String {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use gauntlet_core::contract::network::{Expected, Protocol};
-    use gauntlet_core::matrix::{CellFinding, ConnectionEnd, PolicyEffect, ProbeResult};
+    use gauntlet_model::connections::effect::{ConnectionEnd, PolicyEffect};
+    use gauntlet_model::contract::network::{Expected, Protocol};
+    use gauntlet_recording::matrix::{CellFinding, ProbeResult};
 
     pub(crate) fn cell(from: &str, outcome: Option<Outcome>) -> Cell {
         Cell {

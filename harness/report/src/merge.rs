@@ -2,12 +2,14 @@
 //! I/O.
 
 use crate::model::RunModel;
-use gauntlet_core::digest::abbreviated;
-use gauntlet_core::event::{Event, Record, RunHeader};
-use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::run::judged_nothing;
-use gauntlet_core::shard::{self, Inputs, Whole};
-use gauntlet_core::{ExitCode, Finding, RunId, Verdict, digest, findings};
+use gauntlet_findings::{ExitCode, Finding, findings};
+use gauntlet_manifests::digest;
+use gauntlet_manifests::digest::abbreviated;
+use gauntlet_manifests::resolved_image::ResolvedImage;
+use gauntlet_recording::event::{Event, Record, RunHeader};
+use gauntlet_recording::run::judged_nothing;
+use gauntlet_recording::shard::{self, Inputs, Whole};
+use gauntlet_recording::{RunId, Verdict};
 use std::collections::BTreeSet;
 
 findings! {
@@ -191,7 +193,7 @@ fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
     let is_inconclusive = !shards.iter().all(|run| has_exited_with(run, ExitCode::Passed))
         || (judged_nothing(verdicts()) && !allow_empty);
     // `interrupted` is `false`, because an interrupted shard makes the merged run inconclusive instead.
-    match ExitCode::from_verdicts(verdicts(), is_inconclusive, false) {
+    match gauntlet_recording::run::exit_code(verdicts(), is_inconclusive, false) {
         ExitCode::Inconclusive if shards.iter().any(|run| has_exited_with(run, ExitCode::BadInput)) => {
             ExitCode::BadInput
         }
@@ -203,7 +205,8 @@ fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, observations, skipped};
-    use gauntlet_core::{Observations, Outcome};
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::Observations;
 
     /// Builds one shard of a run that has the scenarios `a` and `b`. Only the first scenario in `results` is in the
     /// shard's plan. An outcome of `None` means that the scenario was skipped.

@@ -3,16 +3,18 @@
 use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
-use gauntlet_core::connections::{Graph, failed};
-use gauntlet_core::contents::Contents;
-use gauntlet_core::digest::Digest;
-use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
-use gauntlet_core::search::Searched;
-use gauntlet_core::timeline::DiagnosticsFile;
-use gauntlet_core::words::plural;
-use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
+use gauntlet_checks::expected_failure;
+use gauntlet_findings::words::plural;
+use gauntlet_findings::{ExitCode, Finding, Outcome};
+use gauntlet_manifests::digest::Digest;
+use gauntlet_manifests::resolved_image::{ResolvedImage, ResolvedImages};
+use gauntlet_model::connections::{Graph, failed};
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
+use gauntlet_recording::contents::Contents;
+use gauntlet_recording::event::{Event, Promised, Record, RunHeader, Stage};
+use gauntlet_recording::search::Searched;
+use gauntlet_recording::timeline::DiagnosticsFile;
+use gauntlet_recording::{CheckResult, Metric, Observations, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The state of a run according to its events so far.
@@ -321,7 +323,7 @@ impl RunModel {
     /// The user's reason for expecting this failure, with its link. `None` unless the result is an expected failure.
     fn reason_for_expecting(&self, result: &CheckResult) -> Option<String> {
         let mut entries = self.header.iter().flat_map(|header| &header.expected_failures);
-        let entry = entries.find(|entry| entry.matches(result));
+        let entry = entries.find(|entry| expected_failure::matches(entry, result));
         entry.filter(|_| result.outcome == Outcome::ExpectedFailure).map(text::promise::why_expected)
     }
 
@@ -329,7 +331,7 @@ impl RunModel {
     /// that is marked as intermittent.
     fn passed_unexpectedly(&self, entry: &ExpectedFailure) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        let mut checks = checks.filter(|result| entry.covers(&result.check)).peekable();
+        let mut checks = checks.filter(|result| expected_failure::covers(entry, &result.check)).peekable();
         !entry.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
     }
 

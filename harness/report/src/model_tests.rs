@@ -1,9 +1,10 @@
 //! Tests of the run model, and fixtures for all reports.
 
 use super::*;
-use gauntlet_core::digest::Expected;
-use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
-use gauntlet_core::{Check, Finding, Proof, RunId, Seed, names};
+use gauntlet_findings::Finding;
+use gauntlet_manifests::digest::Expected;
+use gauntlet_recording::verdict::{FaultId, FaultRecord, SkipReason};
+use gauntlet_recording::{Check, Proof, RunId, Seed, names};
 use std::path::Path;
 
 pub(crate) fn header(scenarios: &[&str]) -> Event {

@@ -1,9 +1,10 @@
 //! The results that a promise can have in a run. A *promise* is a guarantee that the system's contract states.
 
-use gauntlet_core::event::Promised;
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Capability, CheckResult};
+use gauntlet_model::Capability;
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
+use gauntlet_recording::CheckResult;
+use gauntlet_recording::event::Promised;
+use gauntlet_recording::verdict::SkipReason;
 use std::collections::BTreeSet;
 
 /// A promise of the contract with its result in the run.

@@ -2,8 +2,11 @@
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::{Capability, CheckResult, Outcome, Verdict};
+use gauntlet_checks::expected_failure;
+use gauntlet_findings::Outcome;
+use gauntlet_model::Capability;
+use gauntlet_recording::verdict::{Reason, SkipReason};
+use gauntlet_recording::{CheckResult, Verdict};
 use std::collections::BTreeSet;
 
 /// Every promise of the contract with its result, in the order of the contract.
@@ -49,7 +52,10 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     }
     if let Some(failure) = first_with(Outcome::ExpectedFailure) {
         let mut entries = run.header.iter().flat_map(|header| &header.expected_failures);
-        return PromiseResult::ExpectedFailure { failure, entry: entries.find(|entry| entry.matches(failure)) };
+        return PromiseResult::ExpectedFailure {
+            failure,
+            entry: entries.find(|entry| expected_failure::matches(entry, failure)),
+        };
     }
     if let Some(warning) = first_with(Outcome::Warning) {
         return PromiseResult::Warned { warning };

@@ -3,10 +3,11 @@
 use super::*;
 use crate::model::tests::{finished, header, model, observations, skipped};
 use crate::text::promise::{by_result, headline, why, word};
-use gauntlet_core::event::{Event, Promised, RunHeader};
-use gauntlet_core::property::Compared;
-use gauntlet_core::verdict::MissingCapability;
-use gauntlet_core::{Finding, Observations};
+use gauntlet_findings::Finding;
+use gauntlet_recording::Observations;
+use gauntlet_recording::event::{Event, Promised, RunHeader};
+use gauntlet_recording::property::Compared;
+use gauntlet_recording::verdict::MissingCapability;
 
 /// A run with one promise, which the scenario `a` checks.
 fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -> RunModel {
@@ -77,7 +78,7 @@ fn an_unconfirmed_promise_is_a_warning_if_a_check_failed_and_otherwise_skipped()
         (Outcome::Inconclusive, ("skipped", "the promise is not confirmed")),
     ] {
         let mut seen = observations(outcome);
-        seen.checks = seen.checks.into_iter().map(gauntlet_core::CheckResult::unconfirmed).collect();
+        seen.checks = seen.checks.into_iter().map(gauntlet_recording::CheckResult::unconfirmed).collect();
         let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
@@ -88,7 +89,7 @@ fn an_unconfirmed_promise_is_a_warning_if_a_check_failed_and_otherwise_skipped()
 #[test]
 fn a_promise_does_not_hold_after_an_unproven_fault() {
     let mut seen = observations(Outcome::Passed);
-    seen.faults[0].effect = gauntlet_core::Proof::unchecked();
+    seen.faults[0].effect = gauntlet_recording::Proof::unchecked();
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
     assert_eq!(word_and_reason(&run), ("inconclusive", "in a".to_owned()));
 }

@@ -2,9 +2,9 @@
 
 use crate::text::check::word;
 use crate::text::verdict::control;
-use gauntlet_core::checks::recheck::{Recheck, Row};
-use gauntlet_core::terminal::printable;
-use gauntlet_core::words::plural;
+use gauntlet_checks::recheck::{Recheck, Row};
+use gauntlet_findings::terminal::printable;
+use gauntlet_findings::words::plural;
 use std::fmt::Write as _;
 
 /// The results that are listed one by one, instead of only counted.
@@ -77,10 +77,10 @@ fn result(text: &mut String, row: &Row) {
 mod tests {
     use super::*;
     use crate::model::tests::observations;
-    use gauntlet_core::Outcome;
-    use gauntlet_core::checks::Checked;
-    use gauntlet_core::checks::recheck::recheck;
-    use gauntlet_core::finding::Took;
+    use gauntlet_checks::Checked;
+    use gauntlet_checks::recheck::recheck;
+    use gauntlet_findings::Outcome;
+    use gauntlet_findings::finding::Took;
 
     fn checked(name: &str, outcome: Outcome) -> Recheck {
         let seen = observations(Outcome::Passed);

@@ -3,9 +3,9 @@
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::metric;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::words::number;
-use gauntlet_core::{Check, Metric, Verdict};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::words::number;
+use gauntlet_recording::{Check, Metric, Verdict};
 use std::time::Duration;
 
 /// All repetitions of one scenario.
@@ -147,8 +147,8 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
 pub(crate) mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::Outcome;
-    use gauntlet_core::verdict::SkipReason;
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::verdict::SkipReason;
 
     /// Three repetitions of which the second failed, and a scenario that ran once.
     pub(crate) fn repetitions() -> RunModel {
@@ -199,7 +199,7 @@ pub(crate) mod tests {
     #[test]
     fn skipped_repetitions_are_not_counted() {
         let skipped = || Verdict::Skipped { reason: SkipReason::Stopped };
-        let none = gauntlet_core::Observations::default;
+        let none = gauntlet_recording::Observations::default;
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];
         let all = from_run(&model(events));
         assert_eq!(all[0].rate(), "no repetition passed or failed");

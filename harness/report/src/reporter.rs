@@ -1,7 +1,7 @@
 //! Feeds events to all reporters while a run is in progress. The reporters share one run model.
 
 use crate::model::RunModel;
-use gauntlet_core::event::{Consumer, Record};
+use gauntlet_recording::event::{Consumer, Record};
 
 /// Produces one report.
 pub trait Reporter: Send {
@@ -47,7 +47,7 @@ impl Consumer for Reporters {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Event;
+    use gauntlet_recording::Event;
     use std::sync::{Arc, Mutex};
 
     struct Full(Arc<Mutex<u32>>);

@@ -1,12 +1,12 @@
 //! Describes what a run tested and the most important limitation of its verdict. Reports begin with both.
 
-use crate::coverage;
 use crate::model::RunModel;
-use crate::promises;
+use crate::{coverage, promises};
 use chrono::DateTime;
-use gauntlet_core::verdict::{Reason, SkipReason};
-use gauntlet_core::words::plural;
-use gauntlet_core::{Outcome, Verdict};
+use gauntlet_findings::Outcome;
+use gauntlet_findings::words::plural;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::verdict::{Reason, SkipReason};
 use std::collections::BTreeSet;
 
 /// Labelled facts about the run, such as its commit and date. The system and the overlay come first. Unknown values are
@@ -142,7 +142,7 @@ fn not_judged(run: &RunModel) -> Option<String> {
 mod tests {
     use super::*;
     use crate::model::tests::every_verdict;
-    use gauntlet_core::contents::Contents;
+    use gauntlet_recording::contents::Contents;
 
     #[test]
     fn what_did_not_run_limits_a_verdict_more_than_substitutes_and_those_more_than_open_results() {

@@ -2,8 +2,8 @@
 
 use crate::model::RunModel;
 use crate::reporter::Reporter;
-use gauntlet_core::event::Record;
-use gauntlet_core::terminal::printable;
+use gauntlet_findings::terminal::printable;
+use gauntlet_recording::event::Record;
 use std::io::Write;
 
 /// Writes each event to `out` immediately. A write error, such as a closed pipe, ends the stream but not the run.
@@ -34,7 +34,7 @@ impl<W: Write + Send> Reporter for Stream<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Event;
+    use gauntlet_recording::Event;
 
     #[test]
     fn the_stream_has_the_lines_of_the_file() {

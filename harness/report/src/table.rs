@@ -3,16 +3,15 @@
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
-use crate::text;
 use crate::text::metric::{is_negligible, with_limit};
 use crate::text::quote::without_repeats;
 use crate::wrap::{self, WIDTH, prose};
-use crate::{conclusion, coverage, exposure, promises};
-use gauntlet_core::Verdict;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::terminal::printable;
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::words::{plural, shortened};
+use crate::{conclusion, coverage, exposure, promises, text};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::terminal::printable;
+use gauntlet_findings::words::{plural, shortened};
+use gauntlet_recording::Verdict;
+use gauntlet_recording::verdict::SkipReason;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -327,7 +326,7 @@ mod tests {
     #[test]
     fn a_long_error_of_the_set_up_is_wrapped_and_keeps_its_lines() {
         let message = format!("{}\nhint: use another context", "refused ".repeat(40));
-        let error = crate::model::StageError { stage: gauntlet_core::event::Stage::Apply, message, hints: vec![] };
+        let error = crate::model::StageError { stage: gauntlet_recording::event::Stage::Apply, message, hints: vec![] };
         let mut run = RunModel::from_records([]);
         run.errors.push(error);
         let text = render(&run, Path::new("r"), false);

@@ -1,11 +1,11 @@
 //! The events of one scenario, in order.
 
-use gauntlet_core::check::Moment;
-use gauntlet_core::event::{Event, Phase};
-use gauntlet_core::matrix::Matrix;
-use gauntlet_core::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
-use gauntlet_core::verdict::FaultId;
-use gauntlet_core::{Check, CheckResult};
+use gauntlet_recording::check::Moment;
+use gauntlet_recording::event::{Event, Phase};
+use gauntlet_recording::matrix::Matrix;
+use gauntlet_recording::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
+use gauntlet_recording::verdict::FaultId;
+use gauntlet_recording::{Check, CheckResult};
 use std::collections::BTreeMap;
 
 /// A value with its time, in milliseconds since the Unix epoch.

@@ -1,7 +1,7 @@
 //! Adds up the time that a run spent in each phase of its scenarios, and in each stage of the run, such as bringing up
 //! the cluster.
 
-use gauntlet_core::event::{Event, Phase, Record, Stage};
+use gauntlet_recording::event::{Event, Phase, Record, Stage};
 use std::collections::BTreeMap;
 
 /// Every phase, in execution order.

@@ -1,7 +1,7 @@
 //! Fits prose and shell commands into the width of a terminal. Does no I/O.
 
-use gauntlet_core::terminal::printable;
-use gauntlet_core::words::shortened;
+use gauntlet_findings::terminal::printable;
+use gauntlet_findings::words::shortened;
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
 use textwrap::{Options, WordSplitter};

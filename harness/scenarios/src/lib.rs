@@ -1,13 +1,19 @@
-//! The list of all scenarios, the causes of their failures, and the network matrix.
+//! The scenarios: what a run does to a deployment, and what it observes.
 //!
 //! - [`registry`]: the list of all scenarios
+//! - [`experiments`]: faults under load, written as files; [`clients`]: that load
+//! - [`inspections`]: the scenarios that only look at a deployment
+//! - [`backups`]: round trips of backups; [`network`]: connectivity between pods
 //! - [`causes`]: what led to a failure
-//! - [`network`]: connectivity between pods
 //!
 //! No scenario has code for a particular system under test. All such details come from the system's contract
 //! (`system.yaml`).
 
+pub mod backups;
 pub mod causes;
+pub mod clients;
+pub mod experiments;
+pub mod inspections;
 pub mod network;
 pub mod registry;
 
@@ -19,8 +25,12 @@ mod mutants;
 mod systems {
     pub use gauntlet_systems::*;
 
-    pub fn load(system: &str) -> Result<Found, gauntlet_core::Error> {
+    pub fn load(system: &str) -> Result<Found, gauntlet_findings::Error> {
         gauntlet_systems::load(system, &crate::registry::sections())
+    }
+
+    pub fn parse(file: &str, text: &str) -> Result<gauntlet_model::Contract, gauntlet_findings::problem::Problems> {
+        gauntlet_model::Contract::parse_with(file, text, &crate::registry::sections())
     }
 }
 

@@ -2,11 +2,11 @@
 //! must have a mutant, to prove that it can fail. Each expected failure in a contract must link to its entry in
 //! `FINDINGS.md`.
 
-use crate::registry;
-use crate::systems;
-use gauntlet_core::contract::model::Promise;
-use gauntlet_core::{Contract, built_in_check};
+use crate::{registry, systems};
 use gauntlet_engine::{Scenario, plan};
+use gauntlet_findings::built_in_check;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::model::Promise;
 use gauntlet_systems::Mutant;
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -104,7 +104,7 @@ fn every_check_has_a_mutant() {
     let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
     let tried: BTreeSet<&str> = ids.filter_map(|id| Some(id.split_once('/')?.1)).collect();
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let crates = "backups clients conformance core engine experiments inspections scenarios stores".split(' ');
+    let crates = "checks engine recording scenarios stores".split(' ');
     let checks: Vec<String> = crates.flat_map(|name| declared_checks(&root.join(name).join("src"))).collect();
     let without: BTreeSet<&str> = checks.iter().map(String::as_str).filter(|name| !tried.contains(name)).collect();
     let known: BTreeSet<&str> = NEVER_FAILED.iter().copied().collect();
@@ -172,12 +172,12 @@ fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording(
 fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
     for directory in recordings() {
         let (inputs, histories) =
-            gauntlet_engine::histories::saved_inputs(&directory, gauntlet_core::migration::Format::Current)
+            gauntlet_engine::histories::saved_inputs(&directory, gauntlet_recording::migration::Format::Current)
                 .unwrap()
                 .unwrap();
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
-        let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Passed);
+        let others = results.iter().filter(|result| result.outcome != gauntlet_findings::Outcome::Passed);
         let found: BTreeSet<String> = others
             .map(|result| format!("{:?} {} {}", result.outcome, result.check.id, result.check.subject_name()))
             .collect();

@@ -1,17 +1,18 @@
 //! Lists all built-in scenarios. The command line and the tests get the scenarios, and their sections of the contract,
 //! from here.
 
+use crate::backups::{BackupJobs, OF_STORES};
+use crate::experiments::built_in::{self, BuiltIn};
+use crate::experiments::custom;
+use crate::inspections::{deployment, ingress, monitoring, security};
 use crate::network;
-use gauntlet_backups::{BackupJobs, OF_STORES};
-use gauntlet_core::checks::saved::Reader;
-use gauntlet_core::contract::own_client::OwnClient;
-use gauntlet_core::contract::section::Section;
-use gauntlet_core::problem::Problems;
-use gauntlet_core::{Contract, Error};
+use gauntlet_checks::saved::Reader;
 use gauntlet_engine::Scenario;
-use gauntlet_experiments::built_in::{self, BuiltIn};
-use gauntlet_experiments::custom;
-use gauntlet_inspections::{deployment, ingress, monitoring, security};
+use gauntlet_findings::Error;
+use gauntlet_findings::problem::Problems;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::own_client::OwnClient;
+use gauntlet_model::contract::section::Section;
 use gauntlet_stores::credentials::section::StoreCredentials;
 use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::stores;
@@ -81,11 +82,11 @@ pub fn sections() -> Vec<Section> {
 /// The readers that re-evaluate the saved inputs of all checks.
 pub fn readers() -> Vec<Reader> {
     [
-        gauntlet_core::checks::READERS,
+        gauntlet_checks::READERS,
         gauntlet_engine::READERS,
-        gauntlet_clients::READERS,
-        gauntlet_experiments::READERS,
-        gauntlet_backups::READERS,
+        crate::clients::READERS,
+        crate::experiments::READERS,
+        crate::backups::READERS,
         network::READERS,
     ]
     .concat()
@@ -103,9 +104,10 @@ pub fn parse(file: &str, text: &str) -> Result<Contract, Problems> {
 mod tests {
     use super::*;
     use crate::systems;
-    use gauntlet_core::verdict::{MissingCapability, SkipReason};
-    use gauntlet_core::{Capability, Selection};
     use gauntlet_engine::plan;
+    use gauntlet_model::Capability;
+    use gauntlet_recording::Selection;
+    use gauntlet_recording::verdict::{MissingCapability, SkipReason};
     use std::collections::BTreeSet;
 
     #[test]

@@ -2,8 +2,9 @@
 
 use clap::Args;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
-use gauntlet_core::redact::{REDACTED, helm};
-use gauntlet_core::{Error, dns};
+use gauntlet_findings::Error;
+use gauntlet_manifests::dns;
+use gauntlet_recording::redact::{REDACTED, helm};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]

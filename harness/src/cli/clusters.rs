@@ -3,8 +3,8 @@
 use super::{ImageArgs, OutputArgs};
 use clap::{Args, Subcommand};
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::Error;
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::HumanDuration;
 use std::path::PathBuf;
 
 /// Help headings: for options of all clusters, and for those of one provider.

@@ -3,9 +3,9 @@
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
 use gauntlet_cluster::chart::is_remote;
-use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
-use gauntlet_confinement::{downloads, kernel};
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
+use gauntlet_machine::confinement::{downloads, kernel};
 use std::path::Path;
 
 impl Command {
@@ -72,7 +72,8 @@ fn grant_options(chart: &ChartArgs, render: &RenderArgs) -> Result<(), Error> {
     render.allow_fetch.iter().cloned().for_each(downloads::allow);
     for path in &render.allow_read {
         allow_path(path);
-        gauntlet_confinement::resolve(path).map_err(|error| Error::input(error.message).doing("--allow-read"))?;
+        gauntlet_machine::confinement::resolve(path)
+            .map_err(|error| Error::input(error.message).doing("--allow-read"))?;
     }
     if render.require_confinement { kernel::require() } else { Ok(()) }
 }

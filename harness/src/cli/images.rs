@@ -1,8 +1,8 @@
 //! Arguments that say where the images of a deployment come from, and which hosts their programs may reach.
 
 use clap::Args;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::list;
+use gauntlet_findings::Error;
+use gauntlet_manifests::list;
 use gauntlet_provider_embedded::{AllowedHost, Mirror, Policy, Settings};
 use std::path::PathBuf;
 

@@ -28,8 +28,8 @@ pub use search::SearchArgs;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, Parser, Subcommand};
 use gauntlet_cluster::render::is_kustomization;
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
+use gauntlet_findings::Error;
+use gauntlet_model::contract::model::LoadRestrictor;
 use std::path::{Path, PathBuf};
 
 /// Chaos and conformance tests for Kubernetes deployments
@@ -93,7 +93,7 @@ fn whole<T: TryFrom<u64>>(text: &str, from: u64, to: u64) -> Result<T, String> {
 
 /// Parses a namespace name.
 fn namespace(text: &str) -> Result<String, String> {
-    let is_name = gauntlet_core::dns::is_label(text);
+    let is_name = gauntlet_manifests::dns::is_label(text);
     is_name.then(|| text.to_owned()).ok_or_else(|| {
         "invalid namespace: use up to 63 lower-case letters, digits and `-`, and no `-` at either end".to_owned()
     })
@@ -228,7 +228,7 @@ pub struct RenderArgs {
     /// Let kustomize and Helm fetch from this server although its address is loopback, link-local or private (can be
     /// repeated)
     #[arg(long, value_name = "HOST[:PORT]", hide_short_help = true)]
-    pub allow_fetch: Vec<gauntlet_confinement::Server>,
+    pub allow_fetch: Vec<gauntlet_machine::confinement::Server>,
 
     /// Fail instead of warning if the kernel cannot restrict kustomize and Helm to the files of the repository
     #[arg(long, hide_short_help = true)]
@@ -379,7 +379,7 @@ pub struct AuditArgs {
 
     /// Split the audit across N CI jobs and run part I; combine the results with `gauntlet merge`
     #[arg(long, value_name = "I/N")]
-    pub shard: Option<gauntlet_core::shard::Shard>,
+    pub shard: Option<gauntlet_recording::shard::Shard>,
 
     /// Number of runs on the unchanged deployment, which must pass
     #[arg(long, default_value_t = 1, value_parser = |text: &str| whole::<u16>(text, 0, 1000), value_name = "N")]

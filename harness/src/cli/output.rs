@@ -1,8 +1,8 @@
 //! Options for results that programs read: `--output json` and `--junit`.
 
 use clap::{Args, ValueEnum};
-use gauntlet_confinement::grants::check_output;
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::grants::check_output;
 use gauntlet_report::junit;
 use std::path::PathBuf;
 

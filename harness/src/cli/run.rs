@@ -4,9 +4,10 @@ use super::clusters::{CLUSTER, EMBEDDED, EXISTING, span};
 use super::images::{IMAGES, replacement};
 use super::{ChartArgs, ClusterArgs, ImageArgs, JunitArgs, KindArgs, OutputArgs, RenderArgs};
 use clap::{Args, ValueEnum};
-use gauntlet_core::digest::Expected;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::shard::Shard;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::digest::Expected;
+use gauntlet_recording::shard::Shard;
+use gauntlet_scenarios::experiments::custom;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -65,7 +66,7 @@ pub struct RunArgs {
         value_name = "FILTER",
         value_delimiter = ',',
         value_parser = clap::builder::NonEmptyStringValueParser::new(),
-        default_value_if("schedule", clap::builder::ArgPredicate::IsPresent, gauntlet_experiments::custom::NAME)
+        default_value_if("schedule", clap::builder::ArgPredicate::IsPresent, custom::NAME)
     )]
     pub only: Vec<String>,
 

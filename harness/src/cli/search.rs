@@ -4,8 +4,8 @@
 use super::RunArgs;
 use super::clusters::span;
 use clap::Args;
-use gauntlet_core::Error;
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::HumanDuration;
 
 /// The ids of the options that only `run` has.
 const RUN_ONLY_OPTIONS: [&str; 14] = [

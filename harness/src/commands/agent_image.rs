@@ -2,8 +2,8 @@
 
 use crate::cli::AgentImageArgs;
 use crate::console::print_line;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_provider_kind::load;
 use std::path::Path;
 

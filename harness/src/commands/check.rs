@@ -2,12 +2,13 @@
 
 use crate::cli::CheckArgs;
 use crate::console::{print_json, print_line};
-use gauntlet_core::checks::Checked;
-use gauntlet_core::checks::recheck::{Recheck, recheck};
-use gauntlet_core::migration::Format;
-use gauntlet_core::{Error, ExitCode, Verdict};
+use gauntlet_checks::Checked;
+use gauntlet_checks::recheck::{Recheck, recheck};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{bus, histories};
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_recording::Verdict;
+use gauntlet_recording::migration::Format;
 use gauntlet_report::model::ScenarioOutcome;
 use gauntlet_report::recheck::{self as report, Listed};
 use gauntlet_report::{RunModel, json};

@@ -4,7 +4,7 @@
 use super::providers::{self, Details};
 use crate::cli::CleanArgs;
 use crate::console::{self, print_line};
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_provider_embedded::Embedded;
 
 /// # Errors

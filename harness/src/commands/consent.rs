@@ -3,7 +3,8 @@
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::node_agent;
 use gauntlet_cluster::notice::prompt;
-use gauntlet_core::{Capability, Error};
+use gauntlet_findings::Error;
+use gauntlet_model::Capability;
 use gauntlet_provider_kubeconfig::Kubeconfig;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

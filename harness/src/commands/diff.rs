@@ -2,8 +2,8 @@
 
 use crate::cli::DiffArgs;
 use crate::console::{print_json, print_line};
-use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_report::{RunModel, diff, json};
 
 /// # Errors

@@ -11,7 +11,7 @@ use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Provider, host, render};
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use serde_json::{Value, json};
 use std::fmt::Display;

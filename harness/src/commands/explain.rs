@@ -2,9 +2,9 @@
 
 use crate::cli::ExplainArgs;
 use crate::console::{print_json, print_line};
-use gauntlet_core::{Error, ExitCode, suggest};
 use gauntlet_engine::Scenario;
-use gauntlet_experiments::built_in;
+use gauntlet_findings::{Error, ExitCode, suggest};
+use gauntlet_scenarios::experiments::built_in;
 use gauntlet_scenarios::registry;
 use serde_json::json;
 

@@ -5,10 +5,11 @@ use crate::console::print_line;
 use crate::deployment::selection::controllers::is_declaration;
 use crate::deployment::{ensure_renderer, manifests};
 use gauntlet_cluster::chart::is_remote;
-use gauntlet_confinement::grants::check_output;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Contract, Error, ExitCode};
-use gauntlet_proposal::{LeftOut, SCHEMA_FILE, Source, propose};
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_machine::confinement::grants::check_output;
+use gauntlet_model::Contract;
+use gauntlet_model::proposal::{LeftOut, SCHEMA_FILE, Source, propose};
 use gauntlet_scenarios::registry;
 use gauntlet_systems::{CONTRACT, SCHEMA};
 use serde_json::Value;
@@ -31,7 +32,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     arguments.chart.check(&[path])?;
     arguments.render.check([path])?;
     check_deployed_directly(&read, path)?;
-    if gauntlet_proposal::workloads(&read.manifests) == 0 {
+    if gauntlet_model::proposal::workloads(&read.manifests) == 0 {
         let count = read.manifests.len();
         let from = path.display();
         let error = Error::input(format!("{from} has {count} objects and no workload among them"))
@@ -73,7 +74,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     files.extend(fetched.map(|chart| (into.join(&read.path), chart.archive.clone())));
     write(&files)?;
     print_summary(arguments, &contract, &files, read.manifests.len());
-    let others = gauntlet_proposal::judged_without_contract(&read.manifests);
+    let others = gauntlet_model::proposal::judged_without_contract(&read.manifests);
     if !others.is_empty() {
         let others: Vec<String> = others.into_iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         print_line(format!(
@@ -163,7 +164,7 @@ fn confirmed(text: &str) -> (String, usize) {
         if line.trim() == MARK {
             count += 1;
         } else if line.trim_start().starts_with('#') {
-            kept.push_str(if gauntlet_proposal::is_advice(line) { "" } else { line });
+            kept.push_str(if gauntlet_model::proposal::is_advice(line) { "" } else { line });
         } else {
             count += line.matches(MARK).count();
             kept.push_str(&line.replace(&format!(", {MARK}"), "").replace(&format!("{MARK}, "), ""));

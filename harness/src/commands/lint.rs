@@ -25,9 +25,9 @@ use crate::console::{print_json, print_line};
 use crate::deployment::namespace;
 use crate::deployment::repository::NotRead;
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::{Error, ExitCode};
-use gauntlet_lint::expected_finding::ExpectedFinding;
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_model::lint::expected_finding::ExpectedFinding;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Report, Summary};
 use inputs::Entry;
@@ -117,5 +117,5 @@ fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
 fn needs_only_other_tools(entries: &[Entry]) -> bool {
     let selected = || entries.iter().filter(|entry| entry.is_selected);
     selected().any(|entry| matches!(entry.application.content, Err(NotRead::OtherTool(_))))
-        && selected().flat_map(Entry::manifests).all(gauntlet_gitops::is_of_controller)
+        && selected().flat_map(Entry::manifests).all(gauntlet_manifests::gitops::is_of_controller)
 }

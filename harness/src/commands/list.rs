@@ -5,10 +5,10 @@
 use crate::cli::ListArgs;
 use crate::console::{print_json, print_line};
 use crate::deployment;
-use gauntlet_core::built_in_check::{self, BuiltInCheck};
-use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::plan;
 use gauntlet_engine::system::System;
+use gauntlet_findings::built_in_check::{self, BuiltInCheck};
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
 use serde_json::{Value, json};

@@ -3,12 +3,13 @@
 use super::{directories_with, report, run_id, write};
 use crate::cli::MergeArgs;
 use crate::console::{self, print_json, print_line};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::event::{Event, Record, RunHeader};
-use gauntlet_core::migration::Format;
-use gauntlet_core::{Error, ExitCode, shard};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{bus, histories};
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_recording::event::{Event, Record, RunHeader};
+use gauntlet_recording::migration::Format;
+use gauntlet_recording::shard;
 use gauntlet_report::audit::{self, AuditShard, Audited};
 use gauntlet_report::merge::{self, Part};
 use gauntlet_report::{RunModel, json, junit, markdown, table};

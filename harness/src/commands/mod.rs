@@ -28,7 +28,7 @@ mod version;
 
 use crate::cli::{Cli, Command, JunitArgs};
 use crate::console;
-use gauntlet_core::{Error, ExitCode};
+use gauntlet_findings::{Error, ExitCode};
 use std::path::{Path, PathBuf};
 
 /// Runs the requested subcommand.
@@ -91,7 +91,7 @@ fn directories_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
 
 /// Writes a rendered report to `path`. If `rendered` is an error, returns that error instead.
 fn write(path: &Path, rendered: Result<String, String>) -> Result<(), Error> {
-    gauntlet_confinement::grants::check_output(path)?;
+    gauntlet_machine::confinement::grants::check_output(path)?;
     std::fs::write(path, rendered.map_err(Error::harness)?)
         .map_err(|error| Error::harness(format!("cannot write {}: {error}", path.display())))
 }

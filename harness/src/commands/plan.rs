@@ -6,12 +6,13 @@ use crate::cli::RunArgs;
 use crate::deployment;
 use crate::deployment::selection::ApplicationsDeployed;
 use gauntlet_cluster::notice::notice;
-use gauntlet_core::{Error, Finding, Info, Selection, findings};
 use gauntlet_engine::Scenario;
 use gauntlet_engine::plan::{self, Planned};
 use gauntlet_engine::system::System;
-use gauntlet_experiments::custom::Test;
-use gauntlet_experiments::search::{Search, Settings};
+use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_recording::{Info, Selection};
+use gauntlet_scenarios::experiments::custom::Test;
+use gauntlet_scenarios::experiments::search::{Search, Settings};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -58,7 +59,7 @@ impl RunPlan {
         // A backup CronJob could write to a real bucket. Only an embedded cluster blocks that traffic, so suspend these
         // CronJobs on all other clusters.
         if arguments.cluster.cluster != "embedded" {
-            gauntlet_backups::suspend_schedules(&mut system).await?;
+            gauntlet_scenarios::backups::suspend_schedules(&mut system).await?;
         }
         let of_all_shards = planned.iter().map(Planned::name).collect();
         let scenarios = schedule::select_shard(arguments.shard, planned, &system);

@@ -3,8 +3,8 @@
 use super::write;
 use crate::cli::ReportArgs;
 use crate::console::{self, print_json, print_line};
-use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
+use gauntlet_findings::{Error, ExitCode};
 use gauntlet_report::{RunModel, html, json, junit, table};
 use std::path::Path;
 

@@ -2,8 +2,8 @@
 
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_engine::RerunCommand;
-use gauntlet_experiments::custom::Test;
-use gauntlet_experiments::search::Settings;
+use gauntlet_scenarios::experiments::custom::Test;
+use gauntlet_scenarios::experiments::search::Settings;
 use gauntlet_scenarios::registry;
 use std::fmt::Display;
 use std::path::Path;
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
     use crate::cli::{Cli, Command};
     use clap::Parser;
-    use gauntlet_core::Seed;
+    use gauntlet_recording::Seed;
 
     fn arguments(command: &str) -> RunArgs {
         let argv = shlex::split(command).unwrap();

@@ -1,8 +1,8 @@
 //! Generates run ids. An id consists of the current time and sixteen random bits, which distinguish runs that start in
 //! the same second.
 
-use gauntlet_core::RunId;
 use gauntlet_engine::bus::now_ms;
+use gauntlet_recording::RunId;
 use std::path::Path;
 
 /// A new id for a run that writes no reports, and so need not avoid existing directories.

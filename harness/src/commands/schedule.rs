@@ -2,11 +2,12 @@
 
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_cluster::Provider;
-use gauntlet_core::shard::Shard;
-use gauntlet_core::{Error, Verdict};
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Schedule, bus};
+use gauntlet_findings::Error;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::shard::Shard;
 use gauntlet_report::RunModel;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -37,7 +38,7 @@ pub fn schedule(
     // default to one cluster at a time.
     let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
-    let names_where = |predicate: fn(gauntlet_core::Info) -> bool| {
+    let names_where = |predicate: fn(gauntlet_recording::Info) -> bool| {
         planned
             .iter()
             .map(|planned| planned.scenario.info())

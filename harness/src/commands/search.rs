@@ -2,8 +2,8 @@
 
 use super::run;
 use crate::cli::SearchArgs;
-use gauntlet_core::{Error, ExitCode};
-use gauntlet_experiments::search::Settings;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_scenarios::experiments::search::Settings;
 use std::time::Duration;
 
 /// How long the search may spend on reducing a failing schedule of faults to a smaller one that still fails.

@@ -2,7 +2,7 @@
 
 use crate::console::{print_json, print_line};
 use gauntlet_cluster::Kubernetes;
-use gauntlet_core::ExitCode;
+use gauntlet_findings::ExitCode;
 use serde_json::json;
 
 pub fn version() -> ExitCode {

@@ -1,7 +1,7 @@
 //! The single Helm values that `--set` and values files give, and chart settings with some of them left out.
 
 use gauntlet_cluster::chart::Settings;
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use serde_json::Value;
 
 /// One value of `--set`, or of a values file.
@@ -32,7 +32,7 @@ pub struct GivenValues {
 impl GivenValues {
     pub fn read(settings: Settings) -> Self {
         let content = |file| {
-            let documents = yaml::parse_all("values", &gauntlet_confinement::text_of(file).ok()?).ok()?;
+            let documents = yaml::parse_all("values", &gauntlet_machine::confinement::text_of(file).ok()?).ok()?;
             Some(Value::from(documents))
         };
         let files = settings.values.iter().map(|file| content(file).unwrap_or_default()).collect();

@@ -1,13 +1,12 @@
 //! Replaces a deployment's images with other images (`--image`) or with stubs (`--stubs`).
 
 use gauntlet_cluster::images::names;
-use gauntlet_core::contract::workload::{Image, ImageSource};
-use gauntlet_core::manifests::image::short_name;
-use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
-use gauntlet_core::{Error, suggest};
 use gauntlet_engine::system::System;
-use gauntlet_proposal::add_stubs;
+use gauntlet_findings::{Error, suggest};
+use gauntlet_manifests::image::{short_name, without_tag};
+use gauntlet_manifests::resolved_image::{ResolvedImage, ResolvedImages};
+use gauntlet_model::contract::workload::{Image, ImageSource};
+use gauntlet_model::proposal::add_stubs;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

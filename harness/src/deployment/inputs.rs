@@ -9,11 +9,12 @@ use crate::cli::RunArgs;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::render::{Renderer, references};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::{Manifest, Manifests, custom, replacement, sync};
-use gauntlet_core::{Contract, Error, findings};
 use gauntlet_engine::phases::{Input, Rules};
 use gauntlet_engine::system::System;
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, findings};
+use gauntlet_manifests::{Manifest, Manifests, custom, replacement, sync};
+use gauntlet_model::Contract;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -225,12 +226,13 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     let mut renderers: Vec<Renderer> = units.iter_mut().filter_map(|unit| unit.by.take()).collect();
     let has_chart = renderers.iter().filter_map(Renderer::chart).any(|chart| !chart.objects.is_empty());
     contract.overlays.values_mut().for_each(|overlay| overlay.has_chart = has_chart);
-    contract.origin.twins = units.iter().flat_map(|unit| gauntlet_lint::twins::definitions(&unit.manifests)).collect();
+    contract.origin.twins =
+        units.iter().flat_map(|unit| gauntlet_model::lint::twins::definitions(&unit.manifests)).collect();
     let mut system = System::new(contract, PathBuf::new(), overlay, None);
     // Only an object that states no namespace can have been meant for that of another object.
     let states_namespace = |is_stated| manifests.iter().any(|found| found.stated_namespace().is_some() == is_stated);
     let is_mixed = states_namespace(true) && states_namespace(false);
-    let errors = if is_mixed { gauntlet_lint::errors(&Manifests::new(&manifests)) } else { vec![] };
+    let errors = if is_mixed { gauntlet_model::lint::errors(&Manifests::new(&manifests)) } else { vec![] };
     let suggested = namespace::suggested(errors.iter().map(|error| &error.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
     let input = |unit: Unit| {

@@ -2,7 +2,7 @@
 
 use super::manifests::plain;
 use gauntlet_cluster::render::kustomization_of;
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,7 @@ impl Kustomization {
     /// Reads the kustomization in a directory. `None` if it is missing or unreadable.
     pub fn read(directory: &Path) -> Option<Self> {
         let file = kustomization_of(directory)?;
-        let text: Value = yaml::parse("kustomization", &gauntlet_confinement::text_of(&file).ok()?).ok()?;
+        let text: Value = yaml::parse("kustomization", &gauntlet_machine::confinement::text_of(&file).ok()?).ok()?;
         let list = |keys: &'static [&str]| keys.iter().flat_map(|key| text[*key].as_array().into_iter().flatten());
         let paths = |keys| list(keys).filter_map(Value::as_str).map(|path| plain(&directory.join(path))).collect();
         let patches = list(&["patches", "patchesStrategicMerge", "patchesJson6902"]);

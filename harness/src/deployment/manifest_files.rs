@@ -1,8 +1,8 @@
 //! Recognises the files that hold manifests, by their names and by their content.
 
-use gauntlet_core::manifests::{is_of_kubernetes, sops};
-use gauntlet_core::{suggest, yaml};
-use gauntlet_gitops::checkout::has_extension;
+use gauntlet_findings::suggest;
+use gauntlet_manifests::gitops::checkout::has_extension;
+use gauntlet_manifests::{is_of_kubernetes, sops, yaml};
 use serde_json::Value;
 use std::path::Path;
 
@@ -28,7 +28,7 @@ pub fn looks_like_manifests(text: &str) -> bool {
 
 /// Whether a file has Kubernetes objects, or a syntax error in what appear to be some.
 pub fn has_manifests(file: &Path) -> bool {
-    let Ok(text) = gauntlet_confinement::text_of(file) else { return false };
+    let Ok(text) = gauntlet_machine::confinement::text_of(file) else { return false };
     match yaml::parse_all("", &text) {
         Ok(documents) => documents.iter().any(is_object),
         Err(_) => looks_like_manifests(&text),

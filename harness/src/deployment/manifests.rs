@@ -7,14 +7,14 @@ use gauntlet_cluster::chart::{self, Chart, Settings};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::tools::Tool;
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer, is_kustomization};
-use gauntlet_confinement::grants::Scratch;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::with_default_namespace;
-use gauntlet_core::{Error, yaml};
-use gauntlet_experiments::custom::names::is_test_directory;
-use gauntlet_lint::twins;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::grants::Scratch;
+use gauntlet_manifests::namespace::with_default_namespace;
+use gauntlet_manifests::{Manifest, yaml};
+use gauntlet_model::contract::model::LoadRestrictor;
+use gauntlet_model::lint::twins;
+use gauntlet_scenarios::experiments::custom::names::is_test_directory;
 use gauntlet_systems::is_contract;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -60,7 +60,7 @@ pub const STANDARD_INPUT: &str = "-";
 /// # Errors
 /// The input is not a list of Kubernetes objects.
 pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Error> {
-    let text = gauntlet_confinement::text("standard input", std::io::stdin())?;
+    let text = gauntlet_machine::confinement::text("standard input", std::io::stdin())?;
     let objects = render::parse("standard input", &text)?;
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
     let overlay = "stdin".to_owned();
@@ -89,7 +89,7 @@ pub async fn read(
         let shown = into.join(&chart.package.name);
         return Ok(from_chart(chart, &shown, into));
     }
-    let found = gauntlet_confinement::resolve(from).map_err(|error| match from.exists() {
+    let found = gauntlet_machine::confinement::resolve(from).map_err(|error| match from.exists() {
         true => error,
         false => error.hint("name a directory with a kustomization.yaml or with manifests, or one file of manifests"),
     })?;
@@ -204,7 +204,7 @@ pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     // Skip Gauntlet's own files: reports are written below the current directory by default, and contain manifests.
     let is_gauntlet_directory = |path: &Path| is_test_directory(path) || path.join("events.jsonl").exists();
     let mut files = Vec::new();
-    for path in gauntlet_confinement::entries(directory)? {
+    for path in gauntlet_machine::confinement::entries(directory)? {
         if path.is_file() && !is_hidden_setting(&path) {
             files.push(path);
         } else if path.is_dir() && !is_hidden(&path) && !path.is_symlink() && !is_gauntlet_directory(&path) {
@@ -225,7 +225,7 @@ fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
 
 /// Whether an unparsable file may be a Helm template.
 fn is_template(path: &Path) -> bool {
-    gauntlet_confinement::text_of(path).is_ok_and(|text| text.contains("{{"))
+    gauntlet_machine::confinement::text_of(path).is_ok_and(|text| text.contains("{{"))
 }
 
 /// Renders a kustomization, and records the source file of each object.

@@ -39,12 +39,13 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::manifests::node_count;
-use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
-use gauntlet_lint::expected_finding::ExpectedFinding;
+use gauntlet_findings::{Error, built_in_check, findings, suggest};
+use gauntlet_manifests::node_count;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
+use gauntlet_model::lint::expected_finding::ExpectedFinding;
 use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
 use manifests::STANDARD_INPUT;
@@ -109,8 +110,11 @@ async fn as_previous(release: System, arguments: &RunArgs, pulls_images: bool) -
 /// # Errors
 /// The contract names a Service, a port, a Secret or a workload that does not exist.
 pub async fn check_names(system: &System) -> Result<(), Error> {
-    gauntlet_proposal::check_names(overlay(&system.contract, Some(&system.overlay))?, &system.all_objects().await?)
-        .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))
+    gauntlet_model::proposal::check_names(
+        overlay(&system.contract, Some(&system.overlay))?,
+        &system.all_objects().await?,
+    )
+    .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))
 }
 
 fn is_found(input: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Suggests `--namespace` when objects that set no namespace refer to objects that do set one.
 
-use gauntlet_lint::Problem;
+use gauntlet_model::lint::Problem;
 use std::collections::BTreeMap;
 
 /// Suggests the `--namespace` that resolves the most problems; `None` if no problem is caused by a missing namespace.
@@ -25,8 +25,8 @@ pub fn namespace_advice(namespace: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::manifests::namespace::with_default_namespace;
-    use gauntlet_core::manifests::{Manifest, Manifests};
+    use gauntlet_manifests::namespace::with_default_namespace;
+    use gauntlet_manifests::{Manifest, Manifests};
     use serde_json::{Value, json};
 
     fn manifest(object: Value) -> Manifest {
@@ -50,7 +50,7 @@ mod tests {
         };
         let advised = |namespace: Option<&str>| {
             let manifests = with_default_namespace(all(), namespace);
-            let errors = gauntlet_lint::errors(&Manifests::new(&manifests));
+            let errors = gauntlet_model::lint::errors(&Manifests::new(&manifests));
             advice(errors.iter().map(|error| &error.problem))
         };
         let expected = "`--namespace shop` puts objects without a namespace there";

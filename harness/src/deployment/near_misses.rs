@@ -3,7 +3,7 @@
 use super::manifest_files::{has_manifest_extension, has_manifests};
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::KUSTOMIZATIONS;
-use gauntlet_core::{Error, suggest};
+use gauntlet_findings::{Error, suggest};
 use gauntlet_systems::{CONTRACT, contract_of, has_overlays};
 use std::path::{Path, PathBuf};
 
@@ -54,14 +54,18 @@ fn meant_name(file: &Path) -> Option<&'static str> {
     }
     let stem = name.strip_suffix(".yaml").or_else(|| name.strip_suffix(".yml"))?;
     suggest::closest(stem, ["kustomization"])?;
-    let text = gauntlet_confinement::text_of(file).ok()?;
+    let text = gauntlet_machine::confinement::text_of(file).ok()?;
     let is_for_kustomize =
         |line: &str| line.starts_with("resources:") || line.starts_with("apiVersion: kustomize.config.k8s.io");
     text.lines().any(is_for_kustomize).then_some(KUSTOMIZATIONS[0])
 }
 
 fn files(directory: &Path) -> Vec<PathBuf> {
-    gauntlet_confinement::entries(directory).unwrap_or_default().into_iter().filter(|path| path.is_file()).collect()
+    gauntlet_machine::confinement::entries(directory)
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|path| path.is_file())
+        .collect()
 }
 
 fn name_of(file: &Path) -> String {
@@ -71,7 +75,7 @@ fn name_of(file: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_confinement::grants::Scratch;
+    use gauntlet_machine::confinement::grants::Scratch;
 
     const SECRET: &str = "{apiVersion: v1, kind: Secret, metadata: {name: keys}}";
 

@@ -5,10 +5,10 @@
 //! what the previous release would run without it.
 
 use super::given_values::Given;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::image::{is_valid, program, without_tag};
-use gauntlet_core::manifests::stores::is_store;
 use gauntlet_engine::system::difference::Field;
+use gauntlet_findings::Error;
+use gauntlet_manifests::image::{is_valid, program, without_tag};
+use gauntlet_manifests::stores::is_store;
 use serde_json::json;
 use std::collections::BTreeMap;
 

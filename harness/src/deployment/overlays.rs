@@ -8,10 +8,10 @@ use gauntlet_cluster::host;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::overlay::{chart_settings, check_keys};
 use gauntlet_cluster::render::is_kustomization;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::lines;
 use gauntlet_engine::system::System;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::lines;
 use gauntlet_systems as systems;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -43,7 +43,7 @@ pub async fn renderable(mut system: System, no_install: bool) -> Result<System, 
         check_keys(&path, overlay)?;
         let read = read(&system, &path, &Settings::default()).await?;
         let definitions = [&read.replaced[..], &read.manifests].concat();
-        Arc::make_mut(&mut system.contract).origin.twins = gauntlet_lint::twins::definitions(&definitions);
+        Arc::make_mut(&mut system.contract).origin.twins = gauntlet_model::lint::twins::definitions(&definitions);
         return Ok(system.with_objects(read.manifests.into_iter().map(|manifest| manifest.object).collect(), read.by));
     }
     // An overlay whose `rendered` key names a rendered copy of its manifests needs neither kustomize nor Helm. A mutant

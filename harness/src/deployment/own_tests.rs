@@ -3,11 +3,12 @@
 use super::manifests::STANDARD_INPUT;
 use super::overlay;
 use crate::cli::RunArgs;
-use gauntlet_core::contract::reference::exists;
-use gauntlet_core::{Contract, Error};
 use gauntlet_engine::Scenario;
 use gauntlet_engine::system::System;
-use gauntlet_experiments::custom::{Test, files};
+use gauntlet_findings::Error;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::reference::exists;
+use gauntlet_scenarios::experiments::custom::{Test, files};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -53,7 +54,7 @@ async fn check(system: &System, test: &Test) -> Result<(), Error> {
     let contract =
         Contract::clone(&system.contract).with_entries(test.file(), test.entries.clone()).map_err(unusable)?;
     let deployment = overlay(&contract, Some(&system.overlay))?;
-    gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)
+    gauntlet_model::proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)
 }
 
 /// The directories in which to look for tests: the contract's directory or, without a contract, each directory on the

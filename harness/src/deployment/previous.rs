@@ -7,9 +7,10 @@ use super::{ensure_renderer, inputs, is_found, new_build, overlay, overlays};
 use crate::cli::RunArgs;
 use gauntlet_cluster::chart::{Settings, is_chart, is_remote};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
-use gauntlet_core::{Contract, Error, Finding, findings, suggest};
 use gauntlet_engine::system::System;
 use gauntlet_engine::system::difference::{changed_fields, images_of};
+use gauntlet_findings::{Error, Finding, findings, suggest};
+use gauntlet_model::Contract;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -151,7 +152,7 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contrac
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::workload::ImageSource;
+    use gauntlet_model::contract::workload::ImageSource;
     use serde_json::json;
 
     const SHOP: &str = "

@@ -1,10 +1,11 @@
 //! Turns the URLs of `--get` into entries of the contract's `endpoints`.
 
-use gauntlet_core::contract::objective::Serving;
-use gauntlet_core::manifests::endpoint::endpoints;
-use gauntlet_core::redact::query;
-use gauntlet_core::{Error, suggest, yaml};
 use gauntlet_engine::system::System;
+use gauntlet_findings::{Error, suggest};
+use gauntlet_manifests::endpoint::endpoints;
+use gauntlet_manifests::yaml;
+use gauntlet_model::contract::objective::Serving;
+use gauntlet_recording::redact::query;
 use serde_json::json;
 use std::sync::Arc;
 

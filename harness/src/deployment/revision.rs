@@ -1,11 +1,11 @@
 //! Checks out a git revision into a temporary directory. The repository is only read: its index, work tree and
 //! references stay as they are, and none of its hooks runs.
 
-use gauntlet_confinement::git::command as git;
-use gauntlet_confinement::grants::Scratch;
-use gauntlet_core::Error;
-use gauntlet_core::contents::Commit;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::git::command as git;
+use gauntlet_machine::confinement::grants::Scratch;
+use gauntlet_recording::contents::Commit;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -81,7 +81,7 @@ pub fn head(inside: &Path) -> Option<Commit> {
 fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
     // Find the root without running git. Git could mistake a committed directory for a bare repository, and then run
     // the programs that the `config` file in that directory names.
-    let root = gauntlet_confinement::checkout_of(inside);
+    let root = gauntlet_machine::confinement::checkout_of(inside);
     let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
     // This command fails with git's own message if git refuses the repository, for example because another user owns
     // it.

@@ -3,8 +3,8 @@
 
 use super::kustomization::Kustomization;
 use super::manifests::{files_in, relative};
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::lines::Source;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::lines::Source;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
             .collect();
         // Use the absolute path if the relative one is longer, as it is with many `..`.
         let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
-        Some(Source { file, text: gauntlet_confinement::text_of(&path).ok()?, objects, has_patches })
+        Some(Source { file, text: gauntlet_machine::confinement::text_of(&path).ok()?, objects, has_patches })
     };
     files.into_iter().filter_map(source).collect()
 }

@@ -3,9 +3,9 @@
 
 use super::selection::controllers::is_declaration;
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::built_in_check::COMPLETE;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Error, ExitCode, Finding, findings};
+use gauntlet_findings::built_in_check::COMPLETE;
+use gauntlet_findings::{Error, ExitCode, Finding, findings};
+use gauntlet_manifests::Manifest;
 use serde_json::Value;
 
 findings! {

@@ -16,7 +16,7 @@ pub mod volumes;
 /// The bundled systems, with the sections that the tests of this crate read.
 #[cfg(test)]
 mod systems {
-    pub fn load(system: &str) -> Result<gauntlet_systems::Found, gauntlet_core::Error> {
+    pub fn load(system: &str) -> Result<gauntlet_systems::Found, gauntlet_findings::Error> {
         gauntlet_systems::load_only(system, &[crate::stores::SECTION])
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the contract among the files of a directory.
 
 use super::CONTRACT;
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use std::path::{Path, PathBuf};
 
 /// Whether a file is a contract. The name alone does not tell, since a manifest may be called `system.yaml` too.
@@ -13,7 +13,7 @@ pub fn is_contract(file: &Path) -> bool {
 /// Whether a file has the key that every contract has. A file with a syntax error counts if a line begins with that
 /// key, so that the error is reported as the contract's.
 pub fn has_overlays(file: &Path) -> bool {
-    let Ok(text) = gauntlet_confinement::text_of(file) else { return false };
+    let Ok(text) = gauntlet_machine::confinement::text_of(file) else { return false };
     match yaml::parse::<serde_json::Value>("", &text) {
         Ok(document) => document.get("overlays").is_some(),
         Err(_) => text.lines().any(|line| line.starts_with("overlays:")),
@@ -22,7 +22,7 @@ pub fn has_overlays(file: &Path) -> bool {
 
 /// The contracts in a directory, in any spelling of their name. More than one is an error of the user's.
 pub fn contracts_in(directory: &Path) -> Vec<PathBuf> {
-    let mut files = gauntlet_confinement::entries(directory).unwrap_or_default();
+    let mut files = gauntlet_machine::confinement::entries(directory).unwrap_or_default();
     files.retain(|file| is_contract(file));
     files
 }
@@ -37,7 +37,7 @@ pub fn contract_of(directory: &Path) -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_confinement::grants::Scratch;
+    use gauntlet_machine::confinement::grants::Scratch;
 
     #[test]
     fn another_spelling_counts_only_for_a_contract() {

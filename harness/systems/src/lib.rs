@@ -10,9 +10,10 @@ mod mutants;
 pub use contract_file::{contract_of, contracts_in, has_overlays, is_contract};
 pub use mutants::{Mutant, mutant, mutants};
 
-use gauntlet_confinement::grants;
-use gauntlet_core::contract::section::Section;
-use gauntlet_core::{Contract, Error, suggest};
+use gauntlet_findings::{Error, suggest};
+use gauntlet_machine::confinement::grants;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::section::Section;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
@@ -82,7 +83,7 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
         return Err(Error::input(message).hint("keep one of them"));
     }
     let file = contract_of(&directory).unwrap_or_else(|| directory.join(CONTRACT));
-    let text = gauntlet_confinement::text_of(&file)?;
+    let text = gauntlet_machine::confinement::text_of(&file)?;
     let mut contract = Contract::parse_with(&file.display().to_string(), &text, sections)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))?;
     if !contract.name.is_written()

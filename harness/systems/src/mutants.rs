@@ -8,8 +8,11 @@
 //! - `gauntlet.test/load-restrictor`: `LoadRestrictionsNone` if the mutant reads files outside of its directory,
 //!   but its overlay does not allow that
 
-use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
-use gauntlet_core::{Check, Error, Situation, suggest, yaml};
+use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
+use gauntlet_findings::{Error, suggest};
+use gauntlet_manifests::yaml;
+use gauntlet_model::Situation;
+use gauntlet_recording::Check;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -55,7 +58,7 @@ impl Mutant {
         let directory = root.join(scenario).join(name);
         let is_chart = directory.join("Chart.yaml").is_file();
         let file = directory.join(if is_chart { "Chart.yaml" } else { "kustomization.yaml" });
-        let text = gauntlet_confinement::text_of(&file)?;
+        let text = gauntlet_machine::confinement::text_of(&file)?;
         let parsed: Value =
             yaml::parse(&file.display().to_string(), &text).map_err(|problem| Error::input(problem.to_string()))?;
         let metadata = if is_chart { &parsed } else { &parsed["metadata"] };
@@ -94,7 +97,7 @@ pub fn mutant(directory: &Path, id: &str) -> Result<Mutant, Error> {
 /// Scenario and name of each mutant, sorted.
 fn names(root: &Path) -> Vec<(String, String)> {
     let list = |path: &Path| -> Vec<String> {
-        let entries = gauntlet_confinement::entries(path).unwrap_or_default();
+        let entries = gauntlet_machine::confinement::entries(path).unwrap_or_default();
         entries.iter().filter_map(|entry| Some(entry.file_name()?.to_str()?.to_owned())).collect()
     };
     let scenario_mutants =
@@ -105,8 +108,8 @@ fn names(root: &Path) -> Vec<(String, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_confinement::grants::Scratch;
-    use gauntlet_core::checks::kinds::STEADY_STATE;
+    use gauntlet_checks::kinds::STEADY_STATE;
+    use gauntlet_machine::confinement::grants::Scratch;
 
     fn system(mutants: &[(&str, &str)]) -> Scratch {
         let root = Scratch::new().unwrap();

@@ -2,15 +2,15 @@
 //! results, and a planted violation is found. An unreadable file is invalid input, but does not stop the other checks.
 
 use crate::support::{Ended, Place};
-use gauntlet_core::checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
-use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::checks::{Checked, READERS, SavedInput};
-use gauntlet_core::event::{Event, RunHeader};
-use gauntlet_core::finding::AsExpected;
-use gauntlet_core::verdict::{FaultId, FaultRecord};
-use gauntlet_core::{Check, Observations, Proof, Record, Redactor, RunId, Seed, Subject};
+use gauntlet_checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
+use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_checks::{Checked, READERS, SavedInput};
 use gauntlet_engine::histories;
+use gauntlet_findings::finding::AsExpected;
 use gauntlet_histories::history::{Dump, Entry, History, Observation, Operation, Outcome, Reply, Stamp};
+use gauntlet_recording::event::{Event, RunHeader};
+use gauntlet_recording::verdict::{FaultId, FaultRecord};
+use gauntlet_recording::{Check, Observations, Proof, Record, Redactor, RunId, Seed, Subject};
 use std::path::{Path, PathBuf};
 
 const SCENARIO: &str = "redis.failover";
@@ -97,7 +97,7 @@ impl Run {
 
 /// A run of one scenario that passed.
 fn events(checked: &[Checked]) -> String {
-    let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
+    let shown = || Proof::Shown(gauntlet_findings::Finding::quote("seen"));
     let control = checked.iter().find_map(|checked| checked.control.clone()).unwrap();
     let mut checks: Vec<_> = checked.iter().flat_map(|checked| checked.results.clone()).collect();
     checks.push(Check::new(SCENARIO, STEADY_STATE, "redis.failover").passed(AsExpected));

@@ -78,7 +78,7 @@ fn a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster() {
 {{ range $seen }}{{ if not (has . $recorded) }}{{ fail (cat "not recorded:" .) }}{{ end }}{{ end }}
 {{ range $recorded }}{{ if not (has . $seen) }}{{ fail (cat "not served:" .) }}{{ end }}{{ end }}"#;
     let minor = crate::support::releases::default_kubernetes().minor();
-    let recorded = Vec::from_iter(gauntlet_core::manifests::built_in_kinds::served_by(minor)).join(" ");
+    let recorded = Vec::from_iter(gauntlet_manifests::built_in_kinds::served_by(minor)).join(" ");
     let place = with_template(&format!("{}\n{IDLE}", guards.replace("RECORDED", &recorded)));
     ends(&place, "run shop --only deployment.ready", 0, "PASSED");
 }

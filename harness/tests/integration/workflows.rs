@@ -1,7 +1,7 @@
 //! Tests the GitHub action. Its shell steps run against a fake `gauntlet`, and download releases from a local server.
 
 use crate::support::{Ended, Place, assert_says, ended, root};
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;

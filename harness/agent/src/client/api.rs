@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use gauntlet_core::contract::request::{Part, Request, Response, Values, fill, placeholders};
 use gauntlet_histories::history::{Outcome, is_wrong_status};
+use gauntlet_model::contract::request::{Part, Request, Response, Values, fill, placeholders};
 use parking_lot::Mutex;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName};
 use reqwest::redirect::Policy;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::contract::request::Request;
-use gauntlet_core::manifests::certificate::ServerCertificate;
+use gauntlet_manifests::certificate::ServerCertificate;
+use gauntlet_model::contract::request::Request;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -48,7 +48,7 @@ pub struct Config {
 pub struct ServiceConfig {
     /// The name of this Service's operations in the history.
     pub name: String,
-    /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
+    /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_model::contract::objective::SCHEMES).
     pub url: String,
     /// A guess at the protocol of a `tcp` URL: the same address with the scheme `http` or `dns`. If the server answers
     /// a request to this URL, the client uses it instead of `url`.

@@ -454,8 +454,8 @@ mod tests {
     use axum::Router;
     use axum::http::StatusCode;
     use axum::routing::get;
-    use gauntlet_core::manifests::certificate::ServerCertificate;
     use gauntlet_histories::history::Outcome;
+    use gauntlet_manifests::certificate::ServerCertificate;
 
     fn grpc_at(listener: &tokio::net::TcpListener) -> ServiceConfig {
         ServiceConfig { url: format!("grpc://{}", listener.local_addr().unwrap()), ..Default::default() }

@@ -15,8 +15,8 @@ mod truncate;
 
 use anyhow::{Context, Result};
 use clap::Subcommand;
-use gauntlet_core::Seed;
-use gauntlet_core::dataset::damage::Damage;
+use gauntlet_recording::Seed;
+use gauntlet_recording::dataset::damage::Damage;
 use std::path::PathBuf;
 
 #[derive(Subcommand)]

@@ -5,7 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::dataset::damage::Damage;
+use gauntlet_recording::dataset::damage::Damage;
 use serde_json::json;
 
 use super::bytes::Summary;

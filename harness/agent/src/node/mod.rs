@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use embedded_processes::ProcessRequest;
-use gauntlet_core::node_agent::{Container, Request, Response};
+use gauntlet_recording::node_agent::{Container, Request, Response};
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};

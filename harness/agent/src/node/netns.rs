@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use gauntlet_core::node_agent::DialOutcome;
+use gauntlet_recording::node_agent::DialOutcome;
 use nix::sched::{CloneFlags, setns};
 
 use super::processes;

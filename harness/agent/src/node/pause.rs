@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Error, Result};
 use embedded_processes::{ProcessAction, ProcessRequest, ProcessState};
-use gauntlet_core::node_agent::{Container, Response};
+use gauntlet_recording::node_agent::{Container, Response};
 
 use super::crash::container_processes;
 

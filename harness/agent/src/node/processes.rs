@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use gauntlet_core::node_agent::Container;
+use gauntlet_recording::node_agent::Container;
 use nix::sys::signal::Signal;
 
 /// A process of a container.

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use embedded_traffic::rules::{COUNTERS, read_counters};
-use gauntlet_core::node_agent::{Direction, Response, Rule};
+use gauntlet_recording::node_agent::{Direction, Response, Rule};
 
 use super::netns::{self, Network};
 

@@ -2,7 +2,7 @@
 //! variables, such as `PGPASSWORD`.
 
 use anyhow::{Context, Result};
-use gauntlet_core::credentials::{ClientCredentials, Credentials, VARIABLE};
+use gauntlet_model::credentials::{ClientCredentials, Credentials, VARIABLE};
 use rustls::ClientConfig;
 
 use crate::settings::env;

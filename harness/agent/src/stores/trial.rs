@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use async_trait::async_trait;
-use gauntlet_core::credentials::{Candidates, Credentials, Granted, Tls};
+use gauntlet_model::credentials::{Candidates, Credentials, Granted, Tls};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 

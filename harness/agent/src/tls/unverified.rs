@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use embedded_transfer::trust::{self, Presented, Trust};
-use gauntlet_core::credentials::Tls;
+use gauntlet_model::credentials::Tls;
 use rustls::client::verify_server_name;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;

@@ -1,7 +1,9 @@
 //! Explains why an API server cannot be used: a message and a hint for each cause.
 
-use gauntlet_core::problem::Problem;
-use gauntlet_core::{Error, Redactor, yaml};
+use gauntlet_findings::Error;
+use gauntlet_findings::problem::Problem;
+use gauntlet_manifests::yaml;
+use gauntlet_recording::Redactor;
 use kube::client::AuthError;
 use kube::config::{ExecConfig, KubeconfigError};
 use std::io::ErrorKind;
@@ -238,7 +240,7 @@ mod tests {
             }
             let error = crate::Access::from_kubeconfig(&path).await.err().expect(why);
             assert!(error.message.contains(why) && error.hints[0].contains(hint), "{error:?}");
-            assert_eq!(error.exit_code(), gauntlet_core::ExitCode::BadInput);
+            assert_eq!(error.exit_code(), gauntlet_findings::ExitCode::BadInput);
             assert!(!format!("{error:?}").contains("hunter2"), "{error:?}");
         }
     }

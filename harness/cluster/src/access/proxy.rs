@@ -2,7 +2,7 @@
 //! compares `NO_PROXY` with the proxy's address instead of the server's.
 
 use embedded_transfer::Proxies;
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use http::Uri;
 use kube::config::Kubeconfig;
 

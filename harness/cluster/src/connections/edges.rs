@@ -2,14 +2,14 @@
 //! blamed only if no attempt succeeded and the policy's rules deny the connection. Does no I/O.
 
 use embedded_traffic::activity::{Activity, Attempt};
-use gauntlet_core::connections::policies::{End, Policies, Subject};
-use gauntlet_core::connections::{Edge, Graph, Peer};
-use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::selector::{carries, service_selects};
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, bare_pods, list, target_port};
-use gauntlet_core::{Finding, findings};
+use gauntlet_findings::{Finding, findings};
+use gauntlet_manifests::pod_template::service_account;
+use gauntlet_manifests::selector::{carries, service_selects};
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, bare_pods, list, target_port};
+use gauntlet_model::connections::policies::{End, Policies, Subject};
+use gauntlet_model::connections::{Edge, Graph, Peer};
+use gauntlet_model::contract::network::Protocol;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -158,7 +158,7 @@ fn owns(workload: &Workload<'_>, pod: &Workload<'_>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
 
     const SHOP: &str = "
 {kind: Pod, metadata: {name: web, labels: {app: web}}, status: {podIP: 10.0.0.1}}

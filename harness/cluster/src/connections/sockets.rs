@@ -4,7 +4,7 @@
 use crate::access::Access;
 use crate::exec::{self, ContainerRef};
 use embedded_traffic::activity::{Activity, Attempt};
-use gauntlet_core::manifests::Manifest;
+use gauntlet_manifests::Manifest;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 

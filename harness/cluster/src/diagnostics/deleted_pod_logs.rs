@@ -5,7 +5,7 @@ use super::logs;
 use super::sink::{Keep, truncate};
 use crate::access::Access;
 use crate::exec::{self, ContainerRef};
-use gauntlet_core::Redactor;
+use gauntlet_recording::Redactor;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::path::Path;

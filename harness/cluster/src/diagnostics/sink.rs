@@ -1,6 +1,6 @@
 //! Writes the diagnostics files, redacted and limited in size, and keeps a list of what could not be collected.
 
-use gauntlet_core::Redactor;
+use gauntlet_recording::Redactor;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::fmt::Display;

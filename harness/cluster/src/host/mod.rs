@@ -1,14 +1,15 @@
 //! Makes sure that this machine has the programs that a system and its scenarios need.
-//! `gauntlet-programs` fetches them.
+//! `gauntlet-machine` fetches them.
 
 pub mod programs;
 
 use crate::notice::notice;
 use crate::{render, s3};
-use gauntlet_core::{Contract, Error, ExitCode};
-pub use gauntlet_programs::packages;
-pub use gauntlet_programs::source::apt;
-use gauntlet_programs::{Finder, Release, releases};
+use gauntlet_findings::{Error, ExitCode};
+pub use gauntlet_machine::programs::packages;
+pub use gauntlet_machine::programs::source::apt;
+use gauntlet_machine::programs::{Finder, Release, releases};
+use gauntlet_model::Contract;
 use programs::{Program, Tool};
 use serde_json::Value;
 
@@ -200,7 +201,7 @@ mod tests {
     fn install_command_is_suggested_when_installing_is_not_allowed() {
         for (no_install, is_root) in [(true, true), (true, false), (false, false)] {
             let refusal = refusal(&MISSING, no_install, is_root).unwrap();
-            assert_eq!(refusal.exit_code(), gauntlet_core::ExitCode::BadInput);
+            assert_eq!(refusal.exit_code(), gauntlet_findings::ExitCode::BadInput);
             assert!(refusal.message.contains("redis-cli, runc"), "{refusal}");
             let command = packages::install_command(&["redis-tools", "runc"]);
             assert!(refusal.hints.contains(&command), "{:?}", refusal.hints);

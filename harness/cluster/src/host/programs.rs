@@ -1,11 +1,11 @@
 //! Lists the programs that a system needs on this machine, and the Debian package that provides each program.
 
 use crate::images;
-use gauntlet_core::Contract;
-use gauntlet_core::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
-use gauntlet_core::manifests::image::short_name;
-use gauntlet_programs::{Release, releases};
-pub use gauntlet_programs::{find, search_path};
+use gauntlet_machine::programs::{Release, releases};
+pub use gauntlet_machine::programs::{find, search_path};
+use gauntlet_manifests::image::short_name;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::workload::{Image, ImageSource, NearestProgram, OwnProgram};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -181,7 +181,7 @@ pub async fn packaged_version(image: &str) -> Option<String> {
         _ => image_programs(image).first()?.name,
     };
     let name = if program == "psql" { "postgres" } else { program };
-    gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
+    gauntlet_machine::programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
 /// Returns the upstream release of each program that an image entry of the contract names under `program`, such as
@@ -252,7 +252,7 @@ pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
 
 /// The first line of a program's version output; `None` if it is not installed.
 pub async fn version(name: &str) -> Option<String> {
-    gauntlet_programs::version::reported(&find(name)?).await
+    gauntlet_machine::programs::version::reported(&find(name)?).await
 }
 
 #[cfg(test)]

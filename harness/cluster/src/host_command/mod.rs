@@ -9,8 +9,8 @@ mod service_ports;
 use crate::access::Access;
 use crate::api_proxy::{Proxy, Scope};
 use crate::exec::Output;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use service_ports::ServicePorts;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -72,8 +72,9 @@ impl HostCommand<'_> {
 /// Returns Gauntlet's own `PATH`, extended by the directories of the programs that Gauntlet has fetched.
 fn path() -> Result<OsString, Error> {
     let callers_path = std::env::var_os("PATH").unwrap_or_default();
-    let tools = gauntlet_programs::releases::tools();
-    let found = tools.iter().flat_map(|release| release.programs).filter_map(|name| gauntlet_programs::find(name));
+    let tools = gauntlet_machine::programs::releases::tools();
+    let found =
+        tools.iter().flat_map(|release| release.programs).filter_map(|name| gauntlet_machine::programs::find(name));
     let directories = found.filter_map(|program| program.parent().map(PathBuf::from));
     std::env::join_paths(std::env::split_paths(&callers_path).chain(directories)).with_context(|| "cannot extend PATH")
 }

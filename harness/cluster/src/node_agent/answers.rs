@@ -1,8 +1,8 @@
 //! Interprets a node agent's responses.
 
 use embedded_processes::ProcessState;
-use gauntlet_core::Error;
-use gauntlet_core::node_agent::Response;
+use gauntlet_findings::Error;
+use gauntlet_recording::node_agent::Response;
 use std::time::Duration;
 
 /// How long a program may run before it is assumed to have begun working, for example by listening on a port where its

@@ -7,7 +7,7 @@
 use crate::traffic::{Effect, Party, TrafficFault, identity};
 use crate::view::Snapshot;
 use embedded_traffic::rules;
-use gauntlet_core::node_agent::{Direction, Rule};
+use gauntlet_recording::node_agent::{Direction, Rule};
 use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;

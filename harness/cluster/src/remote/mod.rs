@@ -13,7 +13,8 @@ use crate::node_agent::NodeAgents;
 use crate::provider::beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic};
 use crate::provider::{Cluster, Diagnostics, unsupported};
 use async_trait::async_trait;
-use gauntlet_core::{Capability, Error};
+use gauntlet_findings::Error;
+use gauntlet_model::Capability;
 use nodes::Nodes;
 use std::collections::{BTreeMap, BTreeSet};
 

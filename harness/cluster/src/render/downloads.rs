@@ -1,8 +1,9 @@
 //! Builds the error for a remote chart or kustomize base that cannot be fetched.
 
 use super::NotRendered;
-use gauntlet_confinement::downloads::{VARIABLE, are_allowed};
-use gauntlet_core::{Error, Redactor};
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::downloads::{VARIABLE, are_allowed};
+use gauntlet_recording::Redactor;
 
 /// Returns the error that says that `what` cannot be fetched. Credentials and tokens in URLs are removed from the
 /// message.

@@ -3,9 +3,9 @@
 //! Git runs in the same sandbox as kustomize, and a kustomization can make kustomize print any file that the sandbox
 //! can read. So git gets the user's settings and credentials only if the user has allowed Gauntlet to read those files.
 
-use gauntlet_confinement::Confined;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::Confined;
 use std::path::Path;
 
 /// The paths that git needs below its installation prefix, such as `/usr/local`.
@@ -16,11 +16,12 @@ const HOME_FILES: [&str; 3] = [".gitconfig", ".git-credentials", ".netrc"];
 
 /// Gives the confined kustomize access to git, if git is installed.
 pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
-    let Some(git) = gauntlet_programs::find("git").and_then(|git| git.canonicalize().ok()) else {
+    let Some(git) = gauntlet_machine::programs::find("git").and_then(|git| git.canonicalize().ok()) else {
         return Ok(kustomize);
     };
     for name in HOME_FILES {
-        let allowed = std::env::home_dir().and_then(|home| gauntlet_confinement::resolve(&home.join(name)).ok());
+        let allowed =
+            std::env::home_dir().and_then(|home| gauntlet_machine::confinement::resolve(&home.join(name)).ok());
         let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.home().join(name)));
         linked.transpose().with_context(|| format!("cannot give git {name}"))?;
     }

@@ -3,9 +3,9 @@
 use super::references::{References, is_address};
 use super::tools::Tool;
 use super::{NotRendered, Rendered, Renderer, downloads, git, helm_charts, parse};
-use gauntlet_confinement::{Confined, denied_in};
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::{Error, suggest};
+use gauntlet_findings::{Error, suggest};
+use gauntlet_machine::confinement::{Confined, denied_in};
+use gauntlet_model::contract::model::LoadRestrictor;
 use std::ffi::OsStr;
 use std::path::Path;
 use std::process::Output;
@@ -46,7 +46,7 @@ fn confined(program: &str) -> Result<Confined, Error> {
 
 async fn run([program, verb, restrictor]: [&str; 3], overlay: &Path) -> Result<Output, NotRendered> {
     // A relative path could be taken for an option or a remote base.
-    let path = gauntlet_confinement::resolve(overlay)?;
+    let path = gauntlet_machine::confinement::resolve(overlay)?;
     let ended = confined(program)?.output([OsStr::new(verb), OsStr::new(restrictor), path.as_os_str()]).await;
     let ended = ended.map_err(|error| error.doing(format!("{} does not render", overlay.display())))?;
     ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })

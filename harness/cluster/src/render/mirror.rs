@@ -2,10 +2,10 @@
 //! to its input.
 
 use super::references::References;
-use gauntlet_confinement::grants::Scratch;
-use gauntlet_confinement::{entries, open, resolve};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::grants::Scratch;
+use gauntlet_machine::confinement::{entries, open, resolve};
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};

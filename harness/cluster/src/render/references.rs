@@ -5,9 +5,8 @@
 //! copy. It is not a security boundary: kustomize may read more.
 
 use super::kustomization_of;
-use gauntlet_confinement::text_of;
-use gauntlet_core::manifests::list;
-use gauntlet_core::yaml;
+use gauntlet_machine::confinement::text_of;
+use gauntlet_manifests::{list, yaml};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
@@ -221,7 +220,7 @@ pub(super) fn is_address(entry: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_confinement::grants::Scratch;
+    use gauntlet_machine::confinement::grants::Scratch;
 
     #[test]
     fn files_and_charts_are_found_at_any_depth_and_circles_end() {

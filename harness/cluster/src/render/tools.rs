@@ -2,7 +2,7 @@
 //! input may execute arbitrary programs. The user can run such a tool and pipe its output to Gauntlet.
 
 use super::{NotRendered, chart, is_kustomization};
-use gauntlet_core::Error;
+use gauntlet_findings::Error;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,7 +80,7 @@ impl Tool {
 
 /// Returns the path itself and, if it is a directory, its entries that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
-    let listed = gauntlet_confinement::entries(path).into_iter().flatten();
+    let listed = gauntlet_machine::confinement::entries(path).into_iter().flatten();
     let mut entries: Vec<PathBuf> =
         listed.filter(|entry| !name(entry).starts_with('.')).chain([path.to_owned()]).collect();
     entries.sort();
@@ -115,7 +115,7 @@ mod tests {
             (&["dashboard.jsonnet", "web.yaml"], None),
             (&["skaffold-account.yaml"], None),
         ] {
-            let directory = gauntlet_confinement::grants::Scratch::new().unwrap();
+            let directory = gauntlet_machine::confinement::grants::Scratch::new().unwrap();
             files.iter().for_each(|name| std::fs::write(directory.path().join(name), "").unwrap());
             assert_eq!(Tool::of(directory.path()), expected, "{files:?}");
         }

@@ -4,7 +4,7 @@
 use super::problems::{Problem, WorkloadRef, has_succeeded};
 use crate::ready::{is_finished, statuses};
 use crate::view::Snapshot;
-use gauntlet_core::startup::StartupCause;
+use gauntlet_checks::startup::StartupCause;
 use kube::ResourceExt;
 
 impl WorkloadRef {

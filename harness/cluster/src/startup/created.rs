@@ -2,10 +2,10 @@
 
 use crate::access::{Access, MANAGER, RUN_LABEL};
 use crate::agent_pod::AGENT_LABEL;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, bare_pods, custom};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, bare_pods, custom};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::ResourceExt;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};

@@ -2,8 +2,8 @@
 //! that generate certificates.
 
 use super::problems::Problem;
-use gauntlet_core::manifests::{Manifest, Manifests, rights};
-use gauntlet_core::startup::StartupCause;
+use gauntlet_checks::startup::StartupCause;
+use gauntlet_manifests::{Manifest, Manifests, rights};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::Value;

@@ -142,7 +142,7 @@ mod tests {
     use super::super::{Existing, Startup, unready};
     use super::*;
     use crate::ready::now;
-    use gauntlet_core::startup::StartupCause;
+    use gauntlet_checks::startup::StartupCause;
     use serde_json::{Value, json};
     use std::sync::Arc;
 

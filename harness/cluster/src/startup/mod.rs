@@ -46,7 +46,7 @@ pub use steady::unmet_conditions;
 use crate::ready::is_finished;
 use crate::view::Snapshot;
 use creators::Creators;
-use gauntlet_core::startup::{Delay, DelayKind, StartupCause};
+use gauntlet_checks::startup::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::Pod;
 use standstill::{PodState, ProgressTracker, pod_state};
 use std::collections::{HashMap, HashSet};

@@ -3,10 +3,10 @@
 use super::references::Existing;
 use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem, statuses};
 use crate::view::Snapshot;
-use gauntlet_core::duration::micros;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::startup::StartupCause;
+use gauntlet_checks::startup::StartupCause;
+use gauntlet_findings::duration::micros;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::workload::Workload;
 use k8s_openapi::api::apps::v1::StatefulSetSpec;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodSpec};
 use kube::ResourceExt;
@@ -27,7 +27,7 @@ pub struct WorkloadRef {
     pub is_deleted_at_end: bool,
     /// Whether this is a job whose completion is not awaited, so that it counts as up while it runs.
     pub may_run_on: bool,
-    /// The number of pods, if it is a [group of bare pods](gauntlet_core::manifests::bare_pods).
+    /// The number of pods, if it is a [group of bare pods](gauntlet_manifests::bare_pods).
     pub group_size: Option<i32>,
 }
 

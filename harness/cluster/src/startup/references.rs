@@ -2,7 +2,7 @@
 //! reads the Events that say why the API refuses a workload's pods.
 
 use crate::access::Access;
-use gauntlet_core::manifests::workload;
+use gauntlet_manifests::workload;
 use k8s_openapi::api::core::v1::{
     ConfigMap, Event, PersistentVolumeClaim, PodSpec, Secret, ServiceAccount, VolumeMount,
 };

@@ -5,7 +5,7 @@ use super::references::Existing;
 use crate::ready::{is_ready, statuses};
 use crate::view::Snapshot;
 use crate::volumes::pvcs_of;
-use gauntlet_core::startup::StartupCause;
+use gauntlet_checks::startup::StartupCause;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 

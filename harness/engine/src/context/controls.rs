@@ -2,7 +2,8 @@
 //! has written data and read it back, later scenarios of the run can skip that read-back.
 
 use super::ScenarioContext;
-use gauntlet_core::{Control, Error};
+use gauntlet_findings::Error;
+use gauntlet_recording::Control;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,14 +1,13 @@
 //! Rolls releases out and back, and records the outcome.
 
 use super::ScenarioContext;
-use crate::diagnostics;
 use crate::phase_run::PhaseRun;
 use crate::release::{InProgress, Release};
 use crate::startup::{HelmRun, StartupFailure};
 use crate::system::difference::Difference;
-use crate::{phases, updates};
+use crate::{diagnostics, phases, updates};
 use futures::FutureExt;
-use gauntlet_chaos::upgrade::Upgrade;
+use gauntlet_checks::step::StepResult;
 use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::{Ended, Step};
@@ -16,9 +15,10 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
 use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::step::StepResult;
-use gauntlet_core::manifests::sync;
-use gauntlet_core::{Check, CheckResult, Error};
+use gauntlet_faults::upgrade::Upgrade;
+use gauntlet_findings::Error;
+use gauntlet_manifests::sync;
+use gauntlet_recording::{Check, CheckResult};
 use serde_json::Value;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

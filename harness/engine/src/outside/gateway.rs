@@ -3,8 +3,8 @@
 //! Rules: gateway-api.sigs.k8s.io/reference/spec, under `RouteParentStatus` and `GatewayConditionType`.
 
 use super::{EntryPoint, Secret};
-use gauntlet_core::manifests::certificate::covers;
-use gauntlet_core::manifests::list;
+use gauntlet_manifests::certificate::covers;
+use gauntlet_manifests::list;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
 //! Access to hosts through an Ingress. Does no I/O.
 
 use super::EntryPoint;
-use gauntlet_core::manifests::certificate::{covers, secrets_of_ingress};
-use gauntlet_core::manifests::list;
+use gauntlet_manifests::certificate::{covers, secrets_of_ingress};
+use gauntlet_manifests::list;
 use serde_json::Value;
 
 /// The entry point for a host, if a rule of the Ingress matches the host.

@@ -2,13 +2,14 @@
 //! to its pods), and so sent the requests to deleted pods.
 
 use super::EVERY;
+use gauntlet_checks::findings::{FailedRequests, Unavailable};
+use gauntlet_checks::slowness;
 use gauntlet_cluster::Cluster;
-use gauntlet_core::checks::findings::{FailedRequests, Unavailable};
-use gauntlet_core::checks::slowness;
-use gauntlet_core::words::seconds;
-use gauntlet_core::{CheckResult, findings};
+use gauntlet_findings::findings;
+use gauntlet_findings::words::seconds;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_recording::CheckResult;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -74,7 +75,8 @@ fn explains(update: TimeWindow, result: &CheckResult) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::{Check, Finding};
+    use gauntlet_findings::Finding;
+    use gauntlet_recording::Check;
 
     #[test]
     fn a_late_update_explains_only_failures_that_coincide_with_it() {

@@ -3,13 +3,14 @@
 //! peers as failed. Does no I/O.
 
 use super::pressure::{Pressure, Readings};
-use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
-use gauntlet_core::checks::kinds::SLOTS_SERVED;
-use gauntlet_core::checks::slowness;
-use gauntlet_core::finding::TimedOut;
-use gauntlet_core::startup::{NotStarted, StartupCause};
-use gauntlet_core::{CheckResult, findings};
+use gauntlet_checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
+use gauntlet_checks::kinds::SLOTS_SERVED;
+use gauntlet_checks::slowness;
+use gauntlet_checks::startup::{NotStarted, StartupCause};
+use gauntlet_findings::finding::TimedOut;
+use gauntlet_findings::findings;
 use gauntlet_histories::checkers::jobs::JobsNotDone;
+use gauntlet_recording::CheckResult;
 
 findings! {
     pub Overloaded { runnable: u32, processors: u32 } = "overloaded"
@@ -149,9 +150,10 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
 mod tests {
     use super::super::tests::{readings, readings_from};
     use super::*;
-    use gauntlet_core::checks::findings::NoLongerReady;
-    use gauntlet_core::startup::symptoms::{End, Symptoms};
-    use gauntlet_core::{Check, Finding, Outcome};
+    use gauntlet_checks::findings::NoLongerReady;
+    use gauntlet_checks::startup::symptoms::{End, Symptoms};
+    use gauntlet_findings::{Finding, Outcome};
+    use gauntlet_recording::Check;
 
     #[test]
     fn no_pressure_explains_an_error_or_an_answer_that_is_not_about_time() {

@@ -15,9 +15,11 @@ pub(crate) use late_rules::LateRules;
 
 use crate::bus::now_us;
 use gauntlet_cluster::{Access, Cluster, ready};
-use gauntlet_core::finding::RELIEF;
-use gauntlet_core::words::list;
-use gauntlet_core::{Capability, CheckResult, Finding, findings};
+use gauntlet_findings::finding::RELIEF;
+use gauntlet_findings::words::list;
+use gauntlet_findings::{Finding, findings};
+use gauntlet_model::Capability;
+use gauntlet_recording::CheckResult;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;

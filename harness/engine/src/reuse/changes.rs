@@ -3,9 +3,9 @@
 
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images;
-use gauntlet_core::digest::hash_objects;
-use gauntlet_core::manifests::nested;
-use gauntlet_core::manifests::pod_template::spec_path;
+use gauntlet_manifests::digest::hash_objects;
+use gauntlet_manifests::nested;
+use gauntlet_manifests::pod_template::spec_path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,10 +1,10 @@
 //! The file that says which cluster is retained for a deployment, and what is on it. One run at a time holds its lock.
 
 use super::changes::Contents;
-use gauntlet_core::Error;
-use gauntlet_core::connections::Edge;
-use gauntlet_core::digest::hash_bytes;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::digest::hash_bytes;
+use gauntlet_model::connections::Edge;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};

@@ -17,26 +17,24 @@ use crate::overload::Processors;
 use crate::release::Release;
 use crate::system::System;
 use dependents::DependentsTimer;
+use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
+use gauntlet_checks::startup::symptoms::{Symptom, Symptoms};
+use gauntlet_checks::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_cluster::apply::Refusal;
-use gauntlet_cluster::images;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
     may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready, unsupported_volume,
 };
 use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_cluster::{Access, Cluster, Progress};
-use gauntlet_cluster::{ready, runtime_error};
-use gauntlet_core::checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::event::{Event, Stage};
-use gauntlet_core::manifests::known_images::official_image_meant;
-use gauntlet_core::manifests::{list, room};
-use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::startup::symptoms::{Symptom, Symptoms};
-use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
-use gauntlet_core::{
-    Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings,
-};
+use gauntlet_cluster::{Access, Cluster, Progress, images, ready, runtime_error};
+use gauntlet_findings::{Error, Finding, Outcome, built_in_check, findings};
+use gauntlet_manifests::known_images::official_image_meant;
+use gauntlet_manifests::resolved_image::ResolvedImage;
+use gauntlet_manifests::{list, room};
+use gauntlet_model::Situation;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_recording::event::{Event, Stage};
+use gauntlet_recording::{Check, CheckResult, Redactor, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use logs::StartLogs;
 use serde_json::{Value, json};
@@ -48,7 +46,7 @@ use tokio::time::Instant;
 
 findings! {
     pub NotAccepted { messages: BTreeMap<String, String> } = "not-accepted"
-        => gauntlet_core::words::lines(messages)
+        => gauntlet_findings::words::lines(messages)
         => "the API refused {finding}";
 }
 
@@ -597,7 +595,7 @@ pub fn not_started(problem: Problem, evidence: &Evidence, late: StartupDelays) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Contract;
+    use gauntlet_model::Contract;
 
     fn problem(name: &str, cause: StartupCause) -> Problem {
         let workload = WorkloadRef::new("Deployment", "cordum", name);
@@ -620,8 +618,8 @@ mod tests {
                 StartupDelays::default(),
             );
             assert_eq!(result.check.promise, promise);
-            let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
-            assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);
+            let seen = gauntlet_recording::Observations { checks: vec![result], ..Default::default() };
+            assert_eq!(seen.judge(), gauntlet_recording::Verdict::Failed);
         }
     }
 
@@ -659,7 +657,7 @@ mod tests {
     #[test]
     fn a_driver_that_the_cluster_lacks_is_no_fault_of_the_deployment() {
         let error = without_driver(&WorkloadRef::new("StatefulSet", "shop", "db"), "csi.example.com");
-        assert_eq!(error.exit_code(), gauntlet_core::run::ExitCode::Inconclusive);
+        assert_eq!(error.exit_code(), gauntlet_findings::ExitCode::Inconclusive);
         assert!(error.message.contains("StatefulSet shop/db") && error.message.contains("csi.example.com"), "{error}");
         assert!(error.hints[0].contains("--cluster kind"), "{:?}", error.hints);
     }

@@ -3,11 +3,11 @@
 use super::{Start, StartupDelays, StartupFailure, result};
 use crate::evidence::Evidence;
 use crate::phases::{input_of, is_synced};
+use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::Outcome;
-use gauntlet_core::manifests::{Manifest, deadlock};
-use gauntlet_core::startup::StartupCause;
+use gauntlet_findings::Outcome;
+use gauntlet_manifests::{Manifest, deadlock};
 
 #[derive(Default)]
 pub(crate) struct Part {

@@ -4,7 +4,7 @@ use super::System;
 use crate::updates;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images;
-use gauntlet_core::contract::workload::ImageSource;
+use gauntlet_model::contract::workload::ImageSource;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,10 +3,10 @@
 
 use super::names::stable_name;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
-use gauntlet_core::CheckResult;
-use gauntlet_core::check::pairs as pair_results;
-use gauntlet_core::timeline::{Action, PodState};
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_recording::CheckResult;
+use gauntlet_recording::check::pairs as pair_results;
+use gauntlet_recording::timeline::{Action, PodState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -244,11 +244,11 @@ fn offset_of(ms: i64) -> String {
 mod tests {
     use super::*;
     use crate::model::RunModel;
-    use gauntlet_core::Check;
-    use gauntlet_core::event::{Event, Phase, Record};
-    use gauntlet_core::finding::AsExpected;
-    use gauntlet_core::timeline::{PodObservation, Series};
-    use gauntlet_core::verdict::FaultId;
+    use gauntlet_findings::finding::AsExpected;
+    use gauntlet_recording::Check;
+    use gauntlet_recording::event::{Event, Phase, Record};
+    use gauntlet_recording::timeline::{PodObservation, Series};
+    use gauntlet_recording::verdict::FaultId;
 
     const A: &str = "a";
 
@@ -294,7 +294,7 @@ mod tests {
             ),
         ];
         records.extend(more.into_iter().map(|(at, event)| Record::new(zero + at, event)));
-        let proof = gauntlet_core::Proof::Shown(gauntlet_core::Finding::quote("seen"));
+        let proof = gauntlet_recording::Proof::Shown(gauntlet_findings::Finding::quote("seen"));
         records.push(Record::new(zero + healed, Event::FaultHealed { scenario: A.into(), fault: fault(), proof }));
         RunModel::from_records(&records)
     }

@@ -1,8 +1,8 @@
 //! What differs between the inputs of two runs.
 
 use crate::model::RunModel;
-use gauntlet_core::digest::abbreviated;
-use gauntlet_core::resolved_image::ResolvedImage;
+use gauntlet_manifests::digest::abbreviated;
+use gauntlet_manifests::resolved_image::ResolvedImage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of objects that one change lists.

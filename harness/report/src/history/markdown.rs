@@ -2,8 +2,8 @@
 
 use super::History;
 use crate::markdown::escaped;
-use gauntlet_core::terminal::printable;
-use gauntlet_core::words::plural;
+use gauntlet_findings::terminal::printable;
+use gauntlet_findings::words::plural;
 use std::fmt::Write as _;
 
 /// The verdicts, the regressions, the runs and the trends of each history.

@@ -13,8 +13,8 @@ mod tests;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::{scope, text};
 use changes::Inputs;
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Metric, Unit, Verdict};
+use gauntlet_recording::verdict::SkipReason;
+use gauntlet_recording::{Metric, Unit, Verdict};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

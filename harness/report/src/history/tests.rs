@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::model::tests::{finished, header, observations};
-use gauntlet_core::contents::{Commit, Contents};
-use gauntlet_core::{Event, Outcome, Record, RunId};
+use gauntlet_findings::Outcome;
+use gauntlet_recording::contents::{Commit, Contents};
+use gauntlet_recording::{Event, Record, RunId};
 
 /// Builds a history of nightly runs. Each pair describes one run: the outcome of the scenario `a`, and the digest of
 /// the only deployed object.

@@ -3,7 +3,7 @@
 //! offline.
 
 use crate::model::RunModel;
-use gauntlet_core::event::Promised;
+use gauntlet_recording::event::Promised;
 
 /// Path of the contract, relative to the run's directory.
 const CONTRACT: &str = "system/system.yaml";

@@ -8,11 +8,11 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::summary;
 use crate::text::verdict::reasons;
 use crate::timeline::offset;
-use gauntlet_core::cause::Cause;
-use gauntlet_core::checks::findings::Losses;
-use gauntlet_core::timeline::DiagnosticsFile;
-use gauntlet_core::words::{sentence, shortened};
-use gauntlet_core::{CheckResult, Verdict};
+use gauntlet_checks::findings::Losses;
+use gauntlet_findings::words::{sentence, shortened};
+use gauntlet_recording::cause::Cause;
+use gauntlet_recording::timeline::DiagnosticsFile;
+use gauntlet_recording::{CheckResult, Verdict};
 
 /// One entry in the list of failures.
 #[derive(Default)]

@@ -1,8 +1,8 @@
 //! The graph of connections as a drawing and a table. Callers are on the left, and the peers that they call are on the
 //! right. With this layout no line passes through a box, even if the graph has cycles.
 
-use gauntlet_core::connections::{Edge, Graph, Peer};
-use gauntlet_core::words::shortened;
+use gauntlet_findings::words::shortened;
+use gauntlet_model::connections::{Edge, Graph, Peer};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The height of a box with the gap below it, in pixels.

@@ -1,10 +1,10 @@
 //! The view of a network matrix. It first lists and explains the *differences*: the cells whose result was not the
 //! expected one. The full grid follows, with a row for each source and a column for each port of each destination.
 
-use gauntlet_core::Outcome;
-use gauntlet_core::contract::network::Expected;
-use gauntlet_core::matrix::sentences::{finding, policies, port, seen, tally};
-use gauntlet_core::matrix::{Cell, Matrix};
+use gauntlet_findings::Outcome;
+use gauntlet_model::contract::network::Expected;
+use gauntlet_recording::matrix::sentences::{finding, policies, port, seen, tally};
+use gauntlet_recording::matrix::{Cell, Matrix};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -235,8 +235,8 @@ fn data(sources: &[&str], columns: &[Column<'_>], grid: &[Vec<Option<&Cell>>]) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::network::Expected;
-    use gauntlet_core::matrix::{ConnectionEnd, PolicyEffect};
+    use gauntlet_model::connections::effect::{ConnectionEnd, PolicyEffect};
+    use gauntlet_model::contract::network::Expected;
 
     fn cell(from: &str, to: &str, port: u16, outcome: Option<Outcome>) -> Cell {
         Cell {

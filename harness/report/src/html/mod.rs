@@ -26,7 +26,7 @@ pub(crate) use assets::STYLE;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use askama::Template as _;
-use gauntlet_core::terminal::without_controls;
+use gauntlet_findings::terminal::without_controls;
 use std::path::PathBuf;
 
 /// Writes `index.html` when the run has finished.

@@ -3,7 +3,7 @@
 use super::scenario::{Scenario, duration};
 use crate::model::RunModel;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
-use gauntlet_core::words::plural;
+use gauntlet_findings::words::plural;
 
 /// The possible distances between two labels on the time axis, in seconds. A very long run uses a multiple of the
 /// largest distance.

@@ -6,8 +6,9 @@ use crate::model::RunModel;
 use crate::promise_result::PromiseResult;
 use crate::promises::{self, by_section};
 use crate::text;
-use gauntlet_core::words::plural;
-use gauntlet_core::{CheckResult, Outcome};
+use gauntlet_findings::Outcome;
+use gauntlet_findings::words::plural;
+use gauntlet_recording::CheckResult;
 
 pub struct PromiseRow {
     pub id: String,
@@ -125,8 +126,8 @@ fn count(checks: &[&CheckResult]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Check;
-    use gauntlet_core::finding::AsExpected;
+    use gauntlet_findings::finding::AsExpected;
+    use gauntlet_recording::Check;
 
     #[test]
     fn checks_are_counted_and_unconfirmed_ones_only_where_there_are_no_others() {

@@ -10,14 +10,15 @@ use crate::text;
 use crate::text::verdict::{claimed, control, reasons};
 use crate::timeline::{ScenarioTimeline, moments, offset};
 use chrono::DateTime;
-use gauntlet_core::check::Moment;
-use gauntlet_core::checks::findings::HistoryChecked;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::timeline::DiagnosticsFile;
-use gauntlet_core::verdict::{Claim, FaultRecord};
-use gauntlet_core::words::sentence;
-use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
+use gauntlet_checks::findings::HistoryChecked;
+use gauntlet_findings::Outcome;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::words::sentence;
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_recording::check::Moment;
+use gauntlet_recording::timeline::DiagnosticsFile;
+use gauntlet_recording::verdict::{Claim, FaultRecord};
+use gauntlet_recording::{CheckResult, Metric, Observations, Verdict};
 use std::time::Duration;
 
 /// If a run has more scenarios than this, only the failed and inconclusive ones are expanded when the page opens.

@@ -2,8 +2,8 @@
 
 use super::anchors::anchor;
 use crate::model::{RunModel, ScenarioOutcome};
-use gauntlet_core::Verdict;
-use gauntlet_core::words::{plural, was};
+use gauntlet_findings::words::{plural, was};
+use gauntlet_recording::Verdict;
 
 /// Scenarios that were skipped for the same reason.
 pub struct SkippedGroup {

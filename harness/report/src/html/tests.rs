@@ -2,13 +2,14 @@
 
 use super::*;
 use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
-use gauntlet_core::event::{Event, Phase, Record, Stage};
-use gauntlet_core::finding::{AsExpected, TimedOut};
-use gauntlet_core::matrix::{Cell, Matrix};
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, PodObservation, PodState};
-use gauntlet_core::verdict::{FaultId, SkipReason};
-use gauntlet_core::{ExitCode, Finding, Observations, Outcome, Seed, Verdict};
+use gauntlet_findings::finding::{AsExpected, TimedOut};
+use gauntlet_findings::{ExitCode, Finding, Outcome};
+use gauntlet_recording::event::{Event, Phase, Record, Stage};
+use gauntlet_recording::matrix::{Cell, Matrix};
+use gauntlet_recording::scenario::ClusterNeed;
+use gauntlet_recording::timeline::{DiagnosticsFile, KubernetesEvent, PodObservation, PodState};
+use gauntlet_recording::verdict::{FaultId, SkipReason};
+use gauntlet_recording::{Observations, Seed, Verdict};
 
 const HOSTILE: &str = "</script><script>alert(1)</script><img src=x onerror=alert(2)> & \"quoted\"";
 

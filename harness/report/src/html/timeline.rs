@@ -3,10 +3,10 @@
 
 use crate::text;
 use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
-use gauntlet_core::checks::findings::HistoryChecked;
-use gauntlet_core::timeline::{PodState, Series};
-use gauntlet_core::{CheckResult, Subject, check};
+use gauntlet_checks::findings::HistoryChecked;
 use gauntlet_histories::history::OperationGroup;
+use gauntlet_recording::timeline::{PodState, Series};
+use gauntlet_recording::{CheckResult, Subject, check};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -152,7 +152,7 @@ impl Axis {
         let span = |((at, phase), end): (&At<_>, u64)| Span {
             from: self.at(*at),
             to: self.at(end),
-            text: gauntlet_core::event::Phase::title(*phase).to_owned(),
+            text: gauntlet_recording::event::Phase::title(*phase).to_owned(),
         };
         timeline.phases.iter().zip(ends).map(span).collect()
     }
@@ -180,9 +180,14 @@ impl Axis {
         spans
     }
 
-    fn pod(&self, namespace: &str, name: &str, observations: &[At<gauntlet_core::timeline::PodObservation>]) -> Pod {
+    fn pod(
+        &self,
+        namespace: &str,
+        name: &str,
+        observations: &[At<gauntlet_recording::timeline::PodObservation>],
+    ) -> Pod {
         let ends = observations.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
-        let span = |((at, observations), end): (&At<gauntlet_core::timeline::PodObservation>, u64)| PodSpan {
+        let span = |((at, observations), end): (&At<gauntlet_recording::timeline::PodObservation>, u64)| PodSpan {
             from: self.at(*at),
             to: self.at(end),
             state: observations.state,
@@ -199,7 +204,7 @@ impl Axis {
     }
 
     fn events(&self, timeline: &ScenarioTimeline) -> Vec<Tick> {
-        let tick = |(at, event): &At<gauntlet_core::timeline::KubernetesEvent>| {
+        let tick = |(at, event): &At<gauntlet_recording::timeline::KubernetesEvent>| {
             let times = if event.count > 1 { format!(" (×{})", event.count) } else { String::new() };
             let text = format!("{} {}: {}{times}", event.about, event.reason, event.message);
             Tick { at: self.at(*at), text, warning: event.warning }

@@ -10,20 +10,18 @@ use super::overview::Overview;
 use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
 use super::skipped::{SkippedGroup, skipped};
-use crate::coverage;
 use crate::exposure::{self, Grid};
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::promises;
 use crate::repeats::{self, Repeated, Repetition};
-use crate::scope;
-use crate::text;
 use crate::times::PHASES;
+use crate::{coverage, promises, scope, text};
 use askama::Template;
 use chrono::DateTime;
-use gauntlet_core::event::RunHeader;
-use gauntlet_core::verdict::Reason;
-use gauntlet_core::words::{plural, sentence, was};
-use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
+use gauntlet_findings::words::{plural, sentence, was};
+use gauntlet_findings::{ExitCode, Outcome};
+use gauntlet_recording::event::RunHeader;
+use gauntlet_recording::verdict::Reason;
+use gauntlet_recording::{CheckResult, Verdict};
 
 /// What each of [`coverage::COLUMNS`] shows.
 const COLUMN_HINTS: [&str; coverage::COLUMNS.len()] = [
@@ -163,7 +161,7 @@ impl HtmlReport {
     }
 }
 
-fn stage((stage, detail, took): &(gauntlet_core::event::Stage, String, Option<u64>)) -> (String, String, String) {
+fn stage((stage, detail, took): &(gauntlet_recording::event::Stage, String, Option<u64>)) -> (String, String, String) {
     let took = took.map_or("did not finish".to_owned(), duration);
     (stage.title().to_owned(), detail.clone(), took)
 }

@@ -1,8 +1,8 @@
 //! Tests that the output formats and the exit code of `lint` agree.
 
 use super::*;
-use gauntlet_core::Finding;
-use gauntlet_core::built_in_check::REFERS;
+use gauntlet_findings::Finding;
+use gauntlet_findings::built_in_check::REFERS;
 
 fn report() -> Report {
     let found = Located {

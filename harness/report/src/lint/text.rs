@@ -1,8 +1,8 @@
 //! The result of `lint` for a terminal.
 
 use super::{Gap, GapKind, Located, Report};
-use gauntlet_core::words::plural;
-use gauntlet_lint::expected_finding;
+use gauntlet_findings::words::plural;
+use gauntlet_model::lint::expected_finding;
 use std::fmt;
 
 impl fmt::Display for Gap {

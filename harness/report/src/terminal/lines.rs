@@ -3,12 +3,13 @@
 use crate::matrix;
 use crate::text::check::{lists_examples, observed, word};
 use crate::text::metric;
-use gauntlet_core::coverage::is_untested;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::event::{Event, RunHeader, Stage};
-use gauntlet_core::verdict::Reason;
-use gauntlet_core::words::plural;
-use gauntlet_core::{CheckResult, Outcome, Proof, Verdict};
+use gauntlet_findings::Outcome;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::words::plural;
+use gauntlet_recording::coverage::is_untested;
+use gauntlet_recording::event::{Event, RunHeader, Stage};
+use gauntlet_recording::verdict::Reason;
+use gauntlet_recording::{CheckResult, Proof, Verdict};
 use std::time::Duration;
 
 /// Lines that are always printed, in CI and on a terminal: verdicts, and everything that keeps a scenario from passing.

@@ -1,9 +1,9 @@
 //! Counts the finished scenarios, and estimates how long the others will take. This module does no I/O.
 
-use gauntlet_core::Verdict;
-use gauntlet_core::event::{Event, Record};
-use gauntlet_core::search::Status;
-use gauntlet_core::words::plural;
+use gauntlet_findings::words::plural;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::event::{Event, Record};
+use gauntlet_recording::search::Status;
 use std::collections::BTreeMap;
 
 /// The progress of the scenarios that apply. Times are in milliseconds.
@@ -93,7 +93,8 @@ fn of_search(status: Status, age_ms: u64) -> String {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, observations, skipped};
-    use gauntlet_core::{Observations, Outcome};
+    use gauntlet_findings::Outcome;
+    use gauntlet_recording::Observations;
 
     #[test]
     fn only_scenarios_that_run_are_counted_and_the_time_left_follows_the_pace() {

@@ -1,6 +1,6 @@
 //! Describes the actions that Gauntlet took on a system and that are not faults, such as pod evictions.
 
-use gauntlet_core::timeline::Action;
+use gauntlet_recording::timeline::Action;
 
 /// Describes an action that is not a fault.
 pub fn action(action: &Action) -> String {

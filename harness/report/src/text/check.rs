@@ -1,10 +1,11 @@
 //! Text for the result of a check: its outcome, a summary of its failure, and the moment at which it failed.
 
-use gauntlet_core::checks::findings::{HistoryChecked, Losses};
-use gauntlet_core::event::RunHeader;
-use gauntlet_core::finding::TimedOut;
-use gauntlet_core::startup::NotStarted;
-use gauntlet_core::{CheckResult, Outcome};
+use gauntlet_checks::findings::{HistoryChecked, Losses};
+use gauntlet_checks::startup::NotStarted;
+use gauntlet_findings::Outcome;
+use gauntlet_findings::finding::TimedOut;
+use gauntlet_recording::CheckResult;
+use gauntlet_recording::event::RunHeader;
 
 /// The reason that reports give if the user has not yet confirmed a promise in the contract. A check of such a promise
 /// cannot fail: it gives a warning or is skipped.
@@ -68,9 +69,11 @@ pub fn moment(result: &CheckResult) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::checks::kinds::{STEADY_STATE, WORKLOAD_STARTS};
-    use gauntlet_core::startup::StartupCause;
-    use gauntlet_core::{Check, Finding, Situation, Subject};
+    use gauntlet_checks::kinds::{STEADY_STATE, WORKLOAD_STARTS};
+    use gauntlet_checks::startup::StartupCause;
+    use gauntlet_findings::Finding;
+    use gauntlet_model::Situation;
+    use gauntlet_recording::{Check, Subject};
 
     #[test]
     fn a_summary_is_that_of_the_finding_or_else_that_of_the_check() {

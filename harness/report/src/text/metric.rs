@@ -1,8 +1,8 @@
 //! Names of metrics, and their values with units.
 
-use gauntlet_core::check::MetricId;
-use gauntlet_core::words::number;
-use gauntlet_core::{Metric, Subject, Unit, names};
+use gauntlet_findings::words::number;
+use gauntlet_recording::check::MetricId;
+use gauntlet_recording::{Metric, Subject, Unit, names};
 
 /// The significant digits of a measurement.
 const DIGITS: i32 = 3;
@@ -68,7 +68,7 @@ pub fn beside_limit(metric: &Metric) -> (String, &'static str) {
 /// The title, the value and the limit, rounded for reading. A limit of 0 is omitted.
 ///
 /// ```
-/// use gauntlet_core::{Metric, names};
+/// use gauntlet_recording::{Metric, names};
 /// use gauntlet_report::text::metric::with_limit;
 ///
 /// let failover = Metric::seconds(names::FAILOVER_TIME, 9.137).limit(12.0);

@@ -3,8 +3,8 @@
 use super::check::{NOT_CONFIRMED, only_settings};
 use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::words::list;
+use gauntlet_findings::words::list;
+use gauntlet_model::contract::expected_failure::ExpectedFailure;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The heading for promises whose settings are correct, but whose behavior was not tested because the program that

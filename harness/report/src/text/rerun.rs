@@ -1,6 +1,6 @@
 //! What the reader has to add to the command that runs a scenario again.
 
-use gauntlet_core::redact::{REDACTED, withheld_from};
+use gauntlet_recording::redact::{REDACTED, withheld_from};
 
 /// Names the values that were withheld from the command. `None` if the command is complete.
 pub fn values_to_pass_again(command: &str) -> Option<String> {

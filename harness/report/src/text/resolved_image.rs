@@ -1,6 +1,6 @@
 //! Describes what ran for an image: the real image, a packaged program, or nothing.
 
-use gauntlet_core::resolved_image::ResolvedImage;
+use gauntlet_manifests::resolved_image::ResolvedImage;
 
 pub fn describe(resolved: &ResolvedImage) -> String {
     match resolved {

@@ -1,8 +1,8 @@
 //! Why a scenario has its verdict.
 
-use gauntlet_core::coverage;
-use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
-use gauntlet_core::{CheckResult, Observations, Outcome, Verdict};
+use gauntlet_findings::Outcome;
+use gauntlet_recording::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
+use gauntlet_recording::{CheckResult, Observations, Verdict, coverage};
 
 /// Lists the reasons why a scenario did not pass, one sentence each. For an inconclusive scenario, errors and missing
 /// proofs (for example, that a fault took effect) come first, followed by the checks that may have failed.
@@ -122,8 +122,10 @@ pub fn skipped(reason: &SkipReason) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::verdict::{FaultId, MissingCapability};
-    use gauntlet_core::{Capability, Check, Finding};
+    use gauntlet_findings::Finding;
+    use gauntlet_model::Capability;
+    use gauntlet_recording::Check;
+    use gauntlet_recording::verdict::{FaultId, MissingCapability};
 
     #[test]
     fn a_missing_proof_names_the_fault_and_the_reason() {

@@ -3,15 +3,15 @@
 
 use super::fields::with_value;
 use super::suspects::FailedCheck;
-use gauntlet_clients::checks::SERVICE_ANSWERS;
-use gauntlet_core::cause::Cause;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list};
-use gauntlet_core::startup::NotStarted;
-use gauntlet_core::startup::symptoms::{End, Symptom, Symptoms};
-use gauntlet_core::{Finding, findings};
+use crate::clients::checks::SERVICE_ANSWERS;
+use gauntlet_checks::startup::NotStarted;
+use gauntlet_checks::startup::symptoms::{End, Symptom, Symptoms};
 use gauntlet_engine::evidence::has_defect;
+use gauntlet_findings::{Finding, findings};
+use gauntlet_manifests::field::Field;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, list};
+use gauntlet_recording::cause::Cause;
 
 findings! {
     CallFails { caller: String, obstacle: Finding } = "call-fails" => format!("{caller}: {obstacle}");

@@ -3,13 +3,13 @@
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
 use super::suspects::FailedCheck;
+use gauntlet_checks::startup::symptoms::final_error;
+use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::ready::{is_running, statuses, terminations, was_oom_killed};
-use gauntlet_core::cause::Cause;
-use gauntlet_core::findings;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::startup::symptoms::final_error;
-use gauntlet_core::startup::{NotStarted, StartupCause};
+use gauntlet_findings::findings;
+use gauntlet_manifests::field::Field;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_recording::cause::Cause;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;

@@ -4,14 +4,15 @@
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
 use super::suspects::FailedCheck;
-use gauntlet_core::cause::Cause;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::interval::Target;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::manifests::list;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::{Subject, findings};
-use gauntlet_experiments::replacement::DATA_KEPT;
+use crate::experiments::replacement::DATA_KEPT;
+use gauntlet_findings::findings;
+use gauntlet_manifests::field::Field;
+use gauntlet_manifests::list;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::Subject;
+use gauntlet_recording::cause::Cause;
+use gauntlet_recording::interval::Target;
 use gauntlet_stores::driver;
 use serde_json::Value;
 

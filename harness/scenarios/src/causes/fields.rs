@@ -1,8 +1,8 @@
 //! Locates fields of manifests, by value or by container.
 
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, list};
+use gauntlet_manifests::field::Field;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, list};
 use serde_json::Value;
 
 /// Finds the first field whose value, as text, satisfies `accepts`. Does not search `metadata`, `kind` or labels.

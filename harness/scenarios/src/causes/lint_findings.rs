@@ -4,16 +4,16 @@
 use super::calls;
 use super::fields::{spec_field, with_value};
 use super::suspects::FailedCheck;
-use gauntlet_clients::checks::SERVICE_ANSWERS;
-use gauntlet_core::built_in_check::DRAINS;
-use gauntlet_core::cause::Cause;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::{Finding, findings};
-use gauntlet_experiments::drain::floor::QUORUM_KEPT;
-use gauntlet_experiments::eviction::DRAIN_COMPLETES;
-use gauntlet_inspections::deployment::InManifests;
-use gauntlet_lint::LintFinding;
+use crate::clients::checks::SERVICE_ANSWERS;
+use crate::experiments::drain::floor::QUORUM_KEPT;
+use crate::experiments::eviction::DRAIN_COMPLETES;
+use crate::inspections::deployment::InManifests;
+use gauntlet_findings::built_in_check::DRAINS;
+use gauntlet_findings::{Finding, findings};
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::field::Field;
+use gauntlet_model::lint::LintFinding;
+use gauntlet_recording::cause::Cause;
 use serde_json::Value;
 
 findings! {
@@ -96,7 +96,7 @@ pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFin
         let field = field_of(manifest, &problem.kind);
         Cause::guess(LintFindingIn { object, finding: problem.kind }, field)
     };
-    let found = gauntlet_lint::check(failed_check.failure.manifests, &[], gauntlet_stores::stores::needs);
+    let found = gauntlet_model::lint::check(failed_check.failure.manifests, &[], gauntlet_stores::stores::needs);
     found.findings.into_iter().filter(accepts).map(cause).collect()
 }
 

@@ -2,13 +2,13 @@
 
 use super::suspects::{FailedCheck, pods_of};
 use gauntlet_cluster::ready::statuses;
-use gauntlet_core::interval::FaultInterval;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::timeline::Loss;
-use gauntlet_core::verdict::FaultRecord;
-use gauntlet_core::words::{count, plural, seconds};
-use gauntlet_core::{Finding, findings};
+use gauntlet_findings::words::{count, plural, seconds};
+use gauntlet_findings::{Finding, findings};
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_recording::interval::FaultInterval;
+use gauntlet_recording::timeline::Loss;
+use gauntlet_recording::verdict::FaultRecord;
 use kube::ResourceExt;
 
 findings! {

@@ -24,9 +24,9 @@ mod suspects;
 #[cfg(test)]
 mod tests;
 
-use gauntlet_core::cause::{Cause, Explanation};
-use gauntlet_core::manifests::Manifests;
 use gauntlet_engine::failure::Failure;
+use gauntlet_manifests::Manifests;
+use gauntlet_recording::cause::{Cause, Explanation};
 use suspects::FailedCheck;
 
 /// All rules, the most specific first.

@@ -3,13 +3,13 @@
 use super::fields::{spec_field, with_value};
 use super::lint_findings::named_path;
 use super::suspects::FailedCheck;
+use crate::experiments::replacement::StaleSettings;
+use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::cause::Cause;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::startup::{NotStarted, StartupCause};
 use gauntlet_engine::startup::NotAccepted;
-use gauntlet_experiments::replacement::StaleSettings;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::field::Field;
+use gauntlet_recording::cause::Cause;
 use serde_json::Value;
 
 /// Finds the fields that caused the API server to reject objects.

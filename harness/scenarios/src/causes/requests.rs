@@ -2,15 +2,16 @@
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{FailedCheck, pods_of};
-use gauntlet_core::cause::Cause;
-use gauntlet_core::checks::findings::FailedRequests;
-use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
-use gauntlet_core::checks::kinds::ALWAYS_A_POD;
-use gauntlet_core::manifests::field::Field;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, hook, list, target_port};
-use gauntlet_core::{Situation, findings};
-use gauntlet_experiments::experiment::checks::termination::FailedWhileTerminating;
+use crate::experiments::experiment::checks::termination::FailedWhileTerminating;
+use gauntlet_checks::findings::FailedRequests;
+use gauntlet_checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
+use gauntlet_checks::kinds::ALWAYS_A_POD;
+use gauntlet_findings::findings;
+use gauntlet_manifests::field::Field;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, hook, list, target_port};
+use gauntlet_model::Situation;
+use gauntlet_recording::cause::Cause;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -1,15 +1,14 @@
 //! Collects the workloads that a failed check is about, with the observed states and the logs of their pods.
 
-use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::ready::statuses;
-use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::interval::Target;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, selector};
-use gauntlet_core::startup::NotStarted;
-use gauntlet_core::timeline::DiagnosticsFile;
-use gauntlet_core::{CheckResult, Subject};
+use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_checks::startup::NotStarted;
+use gauntlet_cluster::ready::{is_ready, statuses};
 use gauntlet_engine::failure::Failure;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, selector};
+use gauntlet_recording::interval::Target;
+use gauntlet_recording::timeline::DiagnosticsFile;
+use gauntlet_recording::{CheckResult, Subject};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::sync::Arc;

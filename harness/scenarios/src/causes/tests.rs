@@ -1,17 +1,19 @@
 //! Tests that each rule reports a cause if the observations point to that cause, and reports nothing otherwise.
 
 use super::explain;
+use crate::clients::checks::SERVICE_ANSWERS;
 use crate::registry;
-use gauntlet_clients::checks::SERVICE_ANSWERS;
-use gauntlet_core::check::Moment;
-use gauntlet_core::checks::findings::FailedRequests;
-use gauntlet_core::checks::judge::FEW_REQUESTS_FAIL;
-use gauntlet_core::checks::kinds::{ALWAYS_A_POD, STEADY_STATE, WORKLOAD_STARTS};
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::timeline::{DiagnosticsFile, KubernetesEvent, Loss};
-use gauntlet_core::verdict::FaultId;
-use gauntlet_core::{Check, CheckKind, CheckResult, Control, FaultRecord, Finding, Observations, Situation, Subject};
+use gauntlet_checks::findings::FailedRequests;
+use gauntlet_checks::judge::FEW_REQUESTS_FAIL;
+use gauntlet_checks::kinds::{ALWAYS_A_POD, STEADY_STATE, WORKLOAD_STARTS};
 use gauntlet_engine::failure::{Facts, Failure};
+use gauntlet_findings::Finding;
+use gauntlet_manifests::Manifest;
+use gauntlet_model::Situation;
+use gauntlet_recording::check::Moment;
+use gauntlet_recording::timeline::{DiagnosticsFile, KubernetesEvent, Loss};
+use gauntlet_recording::verdict::FaultId;
+use gauntlet_recording::{Check, CheckKind, CheckResult, Control, FaultRecord, Observations, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -291,7 +293,7 @@ fn a_denied_request_points_to_the_role_of_its_account() {
     let mut denied = Finding::quote("denied");
     denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, value)| (key.into(), value.into())));
     let findings = [("Deployment db".to_owned(), vec![denied])].into();
-    let result = Check::new("a", "calls", "kept").failed(gauntlet_inspections::deployment::InManifests { findings });
+    let result = Check::new("a", "calls", "kept").failed(crate::inspections::deployment::InManifests { findings });
     let mut objects = objects("Deployment", json!({}), json!({}));
     let unbound = explained(&objects, result.clone(), &Facts::default()).join("\n");
     assert!(

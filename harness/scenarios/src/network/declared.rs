@@ -5,16 +5,17 @@ use super::needs::{self, Callee, IfDenied, Need};
 use super::plan::Additions;
 use super::service_ports::{self, ServicePort};
 use super::stores::{self, Servers};
-use gauntlet_core::built_in_check::ADMITS;
-use gauntlet_core::connections::policies::{End, Policies, Subject};
-use gauntlet_core::contract::network::{Network, Peer, Protocol};
-use gauntlet_core::manifests::selector::Labels;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::matrix::Effect;
-use gauntlet_core::yaml::Located;
-use gauntlet_core::{Capability, Error, findings};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::built_in_check::ADMITS;
+use gauntlet_findings::{Error, findings};
+use gauntlet_manifests::selector::Labels;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::yaml::Located;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::Capability;
+use gauntlet_model::connections::effect::Effect;
+use gauntlet_model::connections::policies::{End, Policies, Subject};
+use gauntlet_model::contract::network::{Network, Peer, Protocol};
 
 findings! {
     PluginPolicies = "plugin-policies"
@@ -99,7 +100,7 @@ fn look_alike(servers: &Servers, store_workload: &Workload<'_>, manifests: &Mani
 /// system's namespaces are included only on Gauntlet's own clusters, since only these are known to enforce policies.
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
-    let mut peers = gauntlet_proposal::network_peers(manifests);
+    let mut peers = gauntlet_model::proposal::network_peers(manifests);
     peers.retain(|peer| {
         match ctx.overlay_contract().workloads().any(|workload| workload.namespace.value == peer.namespace) {
             // A peer without labels needs no pod here, since the matrix already creates an unlabelled pod in each

@@ -7,14 +7,15 @@ use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
 use super::warnings::{Concern, Suspects};
 use gauntlet_cluster::probe::Target;
-use gauntlet_core::built_in_check::ADMITS;
-use gauntlet_core::connections::policies::Policies;
-use gauntlet_core::contract::network::Expected;
-use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
-use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
-use gauntlet_core::matrix::{Cell, Matrix};
-use gauntlet_core::{Check, Outcome, check_kinds};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::Outcome;
+use gauntlet_findings::built_in_check::ADMITS;
+use gauntlet_model::connections::policies::Policies;
+use gauntlet_model::contract::network::Expected;
+use gauntlet_recording::matrix::judge::{self, ControlProbes, Enforcement, Probed};
+use gauntlet_recording::matrix::probes::{MatrixProbes, ProbedCell};
+use gauntlet_recording::matrix::{Cell, Matrix};
+use gauntlet_recording::{Check, check_kinds};
 use std::collections::BTreeMap;
 
 check_kinds! {

@@ -32,6 +32,6 @@ mod warnings;
 
 pub use matrix::NetworkMatrix;
 
-gauntlet_core::check_inputs! {
+gauntlet_checks::check_inputs! {
     warnings::Suspects = "suspect-connections", alone;
 }

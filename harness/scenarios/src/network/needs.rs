@@ -2,13 +2,13 @@
 //! of its stores, and DNS. Does no I/O.
 
 use super::stores::Servers;
-use gauntlet_core::connections::policies::{End, Policies};
-use gauntlet_core::connections::{Edge, Graph, Peer};
-use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::manifests::stores::is_store;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifests, is_tcp, list};
-use gauntlet_core::matrix::{ConnectionEnd, Effect};
+use gauntlet_manifests::stores::is_store;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifests, is_tcp, list};
+use gauntlet_model::connections::effect::{ConnectionEnd, Effect};
+use gauntlet_model::connections::policies::{End, Policies};
+use gauntlet_model::connections::{Edge, Graph, Peer};
+use gauntlet_model::contract::network::Protocol;
 use std::fmt;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -171,9 +171,8 @@ fn why_dns_is_needed(
 mod tests {
     use super::IfDenied::{Failure, Nothing, Warning};
     use super::*;
-    use gauntlet_core::connections::declared;
-    use gauntlet_core::manifests::Manifest;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::{Manifest, yaml};
+    use gauntlet_model::connections::declared;
 
     const SHOP: &str = "
 apiVersion: apps/v1

@@ -13,10 +13,10 @@
 
 use super::plan::{self, OWN_PORT, Plan, ProbeIdentity};
 use gauntlet_cluster::{agent_pod, ownership};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::network::Network;
-use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::selector::{self, Labels};
+use gauntlet_manifests::pod_template::service_account;
+use gauntlet_manifests::selector::{self, Labels};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::network::Network;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

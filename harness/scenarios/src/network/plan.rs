@@ -1,10 +1,10 @@
 //! Plans the network matrix: every source, every destination with its ports, and what the contract expects of each cell
 //! (one source, destination and port). The expectations depend on neither a cluster nor the policies under test.
 
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::network::{Expected, Flow, Network, Peer, Protocol};
-use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_core::manifests::selector::Labels;
+use gauntlet_manifests::selector::Labels;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::network::{Expected, Flow, Network, Peer, Protocol};
+use gauntlet_model::contract::workload::WorkloadEntry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Candidates for the *undocumented* port, which is a port on which no workload should listen. The matrix probes the

@@ -9,9 +9,9 @@ use super::ruling::Ruling;
 use super::service_ports::ServicePort;
 use super::stores::Servers;
 use super::warnings::Concern;
-use gauntlet_core::connections::policies::Policies;
-use gauntlet_core::contract::network::{Expected, Protocol};
-use gauntlet_core::matrix::ConnectionEnd;
+use gauntlet_model::connections::effect::ConnectionEnd;
+use gauntlet_model::connections::policies::Policies;
+use gauntlet_model::contract::network::{Expected, Protocol};
 use serde_json::Value;
 
 pub struct Prediction {

@@ -2,7 +2,7 @@
 
 use super::parties::CONTAINER;
 use super::plan::ProbeIdentity;
-use gauntlet_core::connections::policies::{End, Subject};
+use gauntlet_model::connections::policies::{End, Subject};
 use k8s_openapi::api::core::v1::Pod;
 
 /// A pod that takes part in the matrix, and its identity for policies.

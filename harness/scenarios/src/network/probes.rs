@@ -8,12 +8,12 @@ use super::sweeps::{ProbeRequests, Sweep};
 use super::targets::{self, Resolved};
 use gauntlet_cluster::images;
 use gauntlet_cluster::probe::Target;
-use gauntlet_core::connections::policies::End;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::network::{Expected, Network};
-use gauntlet_core::manifests::workload::container_ports;
-use gauntlet_core::matrix::judge::ControlProbes;
-use gauntlet_core::matrix::{NotProbed, ProbeResult};
+use gauntlet_manifests::workload::container_ports;
+use gauntlet_model::connections::policies::End;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::network::{Expected, Network};
+use gauntlet_recording::matrix::judge::ControlProbes;
+use gauntlet_recording::matrix::{NotProbed, ProbeResult};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -185,7 +185,7 @@ fn answered(sweep: &Sweep) -> BTreeMap<Target, ProbeResult> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::network::Protocol;
+    use gauntlet_model::contract::network::Protocol;
     use serde_json::json;
 
     #[test]

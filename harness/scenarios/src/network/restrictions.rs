@@ -2,10 +2,10 @@
 //! rules, but lack `Ingress` in its `policyTypes`. Each mistake is found by evaluating a changed copy of the policy on
 //! its own. Does no I/O.
 
-use gauntlet_core::connections::policies::{End, Policies};
-use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::manifests::list;
-use gauntlet_core::matrix::{ConnectionEnd, Effect};
+use gauntlet_manifests::list;
+use gauntlet_model::connections::effect::{ConnectionEnd, Effect};
+use gauntlet_model::connections::policies::{End, Policies};
+use gauntlet_model::contract::network::Protocol;
 use serde_json::{Value, json};
 
 /// A connection that the policies allow between a workload and an unlabelled pod of another namespace.
@@ -97,7 +97,7 @@ fn join_selectors(peers: &mut Vec<Value>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::connections::policies::Subject;
+    use gauntlet_model::connections::policies::Subject;
 
     fn void_restriction(specs: &[&str], port: u16) -> Option<String> {
         let policy = |(number, spec): (usize, &&str)| {
@@ -105,7 +105,7 @@ mod tests {
             json!({
                 "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
                 "metadata": {"name": number.to_string()},
-                "spec": gauntlet_core::yaml::parse::<Value>("spec", &spec).unwrap(),
+                "spec": gauntlet_manifests::yaml::parse::<Value>("spec", &spec).unwrap(),
             })
         };
         let objects: Vec<Value> = specs.iter().enumerate().map(policy).collect();

@@ -1,9 +1,9 @@
 //! Evaluates whether the NetworkPolicies allow or deny a probe. If network plugins could disagree, the result is
 //! unclear. Does no I/O.
 
-use gauntlet_core::connections::policies::{End, Policies};
-use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::matrix::Effect;
+use gauntlet_model::connections::effect::Effect;
+use gauntlet_model::connections::policies::{End, Policies};
+use gauntlet_model::contract::network::Protocol;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Ruling {
@@ -51,7 +51,7 @@ impl Ruling {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::connections::policies::Subject;
+    use gauntlet_model::connections::policies::Subject;
     use serde_json::json;
 
     #[test]

@@ -1,8 +1,8 @@
 //! Finds ingress rules that name the port of a Service in place of its target port. Policies apply after the Service
 //! has translated the port, so such a rule lets no traffic through. Does no I/O.
 
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, is_tcp, list, selector, target_port};
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, is_tcp, list, selector, target_port};
 
 /// A Service port that a NetworkPolicy allows, although none of the pods that the policy selects listens on that port.
 /// For example, the policy allows port 80, but the Service forwards port 80 to port 8080.

@@ -1,12 +1,12 @@
 //! Finds the servers of the deployment's stores, the ports on which they listen, and which servers must reach each
 //! other.
 
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::workload::container_ports;
-use gauntlet_core::manifests::{self, Manifests, replacement};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::workload::container_ports;
+use gauntlet_manifests::{self as manifests, Manifests, replacement};
+use gauntlet_model::contract::store::Store;
 use gauntlet_stores::driver;
 use std::collections::BTreeSet;
 

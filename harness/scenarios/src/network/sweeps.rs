@@ -6,7 +6,7 @@ use futures::future::join_all;
 use gauntlet_cluster::Access;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::probe::{self, Target};
-use gauntlet_core::matrix::ProbeResult;
+use gauntlet_recording::matrix::ProbeResult;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

@@ -1,10 +1,11 @@
 //! Warns about connections that behave as the NetworkPolicies say, but probably not as the policies' author intended.
 //! Does no I/O.
 
-use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
-use gauntlet_core::contract::network::Expected;
-use gauntlet_core::matrix::{Cell, sentences};
-use gauntlet_core::{Check, CheckKind, CheckResult, Outcome, Subject, check_kinds, findings};
+use gauntlet_findings::built_in_check::{ADMITS, PROTECTS};
+use gauntlet_findings::{Outcome, findings};
+use gauntlet_model::contract::network::Expected;
+use gauntlet_recording::matrix::{Cell, sentences};
+use gauntlet_recording::{Check, CheckKind, CheckResult, Subject, check_kinds};
 use serde::{Deserialize, Serialize};
 
 check_kinds! {

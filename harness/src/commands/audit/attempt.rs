@@ -1,9 +1,9 @@
 //! Executes one audit attempt as a `gauntlet run` child process, and reads its events as they arrive. Terminates the
 //! process as soon as the events decide the result.
 
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::event::Record;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_recording::event::Record;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use std::convert::Infallible;
@@ -82,7 +82,7 @@ async fn read(output: impl AsyncRead + Unpin, on_event: impl Fn(&[Record])) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Event;
+    use gauntlet_recording::Event;
 
     const INTERRUPTED: &str = r#"{"schema":5,"at_ms":5,"event":"interrupted"}"#;
 

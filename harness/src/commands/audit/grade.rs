@@ -1,10 +1,12 @@
 //! Grades an audit run: whether the expected check detected the mutant, or whether the healthy deployment passed.
 
 use super::tries::{Effort, Target, Try};
-use gauntlet_core::event::{Event, Record};
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{CheckResult, Observations, Outcome, Situation, Verdict};
 use gauntlet_engine::startup;
+use gauntlet_findings::Outcome;
+use gauntlet_model::Situation;
+use gauntlet_recording::event::{Event, Record};
+use gauntlet_recording::verdict::SkipReason;
+use gauntlet_recording::{CheckResult, Observations, Verdict};
 use gauntlet_report::RunModel;
 use gauntlet_report::audit::{Audited, Grade};
 use gauntlet_report::model::ScenarioOutcome;
@@ -126,10 +128,10 @@ fn unclear_reason(run: &RunModel, outcome: &ScenarioOutcome) -> String {
 mod tests {
     use super::super::tries::tests::mutant;
     use super::*;
-    use gauntlet_core::event::Stage;
-    use gauntlet_core::finding::AsExpected;
-    use gauntlet_core::verdict::{FaultId, FaultRecord};
-    use gauntlet_core::{Check, Control, Proof, Verdict};
+    use gauntlet_findings::finding::AsExpected;
+    use gauntlet_recording::event::Stage;
+    use gauntlet_recording::verdict::{FaultId, FaultRecord};
+    use gauntlet_recording::{Check, Control, Proof, Verdict};
 
     fn attempt(target: Target) -> Try {
         Try { effort: Effort::Faults, overlay: "production".to_owned(), scenarios: vec!["a.b".to_owned()], target }
@@ -196,7 +198,7 @@ mod tests {
 
     #[test]
     fn a_run_that_was_ended_early_counts_where_the_fault_and_its_control_are_proven() {
-        let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
+        let shown = || Proof::Shown(gauntlet_findings::Finding::quote("seen"));
         let missing = || Proof::unchecked();
         for (effect, control, grade) in [
             (shown(), shown(), Grade::Killed),
@@ -219,7 +221,7 @@ mod tests {
         let fault = || FaultId::new("crash-container", 1);
         let injecting = Event::FaultInjecting { scenario: scenario(), fault: fault(), description: "".into() };
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
-        let shown = Proof::Shown(gauntlet_core::Finding::quote("seen"));
+        let shown = Proof::Shown(gauntlet_findings::Finding::quote("seen"));
         let missing = Proof::unchecked();
         let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.failed(AsExpected) };
         let check = Check::new("a.b", "takeover", "p");

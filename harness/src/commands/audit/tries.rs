@@ -1,6 +1,7 @@
 //! Plans the runs of an audit from its mutants, before anything is started.
 
-use gauntlet_core::{Check, Contract};
+use gauntlet_model::Contract;
+use gauntlet_recording::Check;
 use gauntlet_systems::Mutant;
 use std::collections::BTreeMap;
 

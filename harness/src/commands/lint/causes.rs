@@ -2,7 +2,7 @@
 
 use super::inputs::Entry;
 use super::patches::kind_and_name;
-use gauntlet_core::{Finding, findings};
+use gauntlet_findings::{Finding, findings};
 use gauntlet_report::lint::{Located, Report};
 
 findings! {

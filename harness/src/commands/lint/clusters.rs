@@ -3,8 +3,8 @@
 //! a base and its overlay, are *alternatives*, and are checked separately.
 
 use super::inputs::Entry;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_lint::twins;
+use gauntlet_manifests::Manifest;
+use gauntlet_model::lint::twins;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

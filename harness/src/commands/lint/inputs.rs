@@ -10,11 +10,11 @@ use crate::deployment::{check_names, ensure_renderer, near_misses, overlay, own_
 use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::NotRendered;
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::lines::Outline;
 use gauntlet_engine::system::System;
+use gauntlet_findings::Error;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::lines::Outline;
+use gauntlet_model::contract::model::LoadRestrictor;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;

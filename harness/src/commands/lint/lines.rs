@@ -1,9 +1,9 @@
 //! Finds the lines of objects in their files.
 
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::lines::Outline;
-use gauntlet_lint::LintFinding;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::lines::Outline;
+use gauntlet_model::lint::LintFinding;
 use gauntlet_report::lint::Located;
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -36,7 +36,9 @@ impl Lines {
 
     /// The line with the object's name, or 1 if it cannot be found.
     pub fn line_number(&mut self, manifest: &Manifest) -> usize {
-        let read = || Outline::new(&gauntlet_confinement::text_of(&self.here.join(&manifest.file)).unwrap_or_default());
+        let read = || {
+            Outline::new(&gauntlet_machine::confinement::text_of(&self.here.join(&manifest.file)).unwrap_or_default())
+        };
         let outline = self.files.entry(manifest.file.clone()).or_insert_with(read);
         outline.line_of([manifest.kind(), manifest.name(), manifest.namespace()]).unwrap_or(1)
     }

@@ -3,11 +3,11 @@
 use super::inputs::Entry;
 use crate::deployment::repository::Tool;
 use crate::deployment::selection;
-use gauntlet_core::built_in_check::STARTS;
-use gauntlet_core::findings;
-use gauntlet_core::manifests::deadlock::{self, Deadlock};
 use gauntlet_engine::phases::Rules;
-use gauntlet_lint::{LintFinding, Problem};
+use gauntlet_findings::built_in_check::STARTS;
+use gauntlet_findings::findings;
+use gauntlet_manifests::deadlock::{self, Deadlock};
+use gauntlet_model::lint::{LintFinding, Problem};
 
 findings! {
     InLaterWave { object: String } = "in-later-wave"
@@ -21,7 +21,7 @@ pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<
     let manifests = entry.manifests();
     let application = &entry.application;
     let mut found = Vec::new();
-    let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
+    let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_findings::Finding| {
         let has_deadlock = |entry: &&&Entry| {
             deadlock::between(manifests, entry.manifests()).iter().any(|deadlock| deadlock.object == object)
         };

@@ -6,10 +6,10 @@ use super::validation::ask;
 use crate::deployment::kustomization::Kustomization;
 use crate::deployment::manifests::{self, relative};
 use gauntlet_cluster::render::is_kustomization;
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::lines::line_of;
+use gauntlet_findings::Error;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::lines::line_of;
+use gauntlet_model::contract::model::LoadRestrictor;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
 use std::path::{Path, PathBuf};
@@ -63,7 +63,7 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
 type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
 
 async fn findings(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
-    let found = gauntlet_lint::check(manifests, &ask(server, manifests).await?, gauntlet_stores::stores::needs);
+    let found = gauntlet_model::lint::check(manifests, &ask(server, manifests).await?, gauntlet_stores::stores::needs);
     let mut lines = Lines::default();
     Ok(found.findings.iter().chain(&found.unchecked).map(|finding| lines.locate(finding, "")).collect())
 }
@@ -113,10 +113,10 @@ impl Kustomization {
     fn claim(&self, finding: &mut Located, renames: bool, here: &Path) {
         let (kind, name) = kind_and_name(&finding.object);
         let in_file = |path: &PathBuf| {
-            let text = gauntlet_confinement::text_of(path).ok()?;
+            let text = gauntlet_machine::confinement::text_of(path).ok()?;
             line_of(&text, [kind, name, ""]).map(|line| (path.clone(), line))
         };
-        let text = gauntlet_confinement::text_of(&self.file).unwrap_or_default();
+        let text = gauntlet_machine::confinement::text_of(&self.file).unwrap_or_default();
         let inline = || inline_patch(&text, kind, |word| is_name(word, name, renames));
         let found = self.patches.iter().find_map(in_file).or_else(|| Some((self.file.clone(), inline()?)));
         let found = found.or_else(|| self.resources.iter().find_map(in_file));

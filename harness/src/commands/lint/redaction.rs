@@ -2,7 +2,7 @@
 //! refusals do.
 
 use super::inputs::Entry;
-use gauntlet_core::redact::Redactor;
+use gauntlet_recording::redact::Redactor;
 use gauntlet_report::lint::Report;
 
 pub fn apply(entries: &[Entry], report: &mut Report) {

@@ -7,10 +7,10 @@ use super::lines::Lines;
 use super::{order, patches, unread};
 use gauntlet_cluster::chart::Apply;
 use gauntlet_cluster::render;
-use gauntlet_core::built_in_check::ACCEPTED;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::{Finding, findings, yaml};
-use gauntlet_lint::{Findings, LintFinding, Unread, twins};
+use gauntlet_findings::built_in_check::ACCEPTED;
+use gauntlet_findings::{Finding, findings};
+use gauntlet_manifests::{Manifest, yaml};
+use gauntlet_model::lint::{Findings, LintFinding, Unread, twins};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, Report};
 use gauntlet_stores::stores::needs;
@@ -28,8 +28,8 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
     let all = || cluster.members.iter().chain(&cluster.suppliers);
     let unread_objects: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
     let Findings { findings, unchecked } = match all().count() {
-        1 => gauntlet_lint::check(&cluster.manifests, &cluster.refused, needs),
-        _ => gauntlet_lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread_objects),
+        1 => gauntlet_model::lint::check(&cluster.manifests, &cluster.refused, needs),
+        _ => gauntlet_model::lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread_objects),
     };
     let definitions = definitions(cluster);
     let twins = twins::findings(&definitions);
@@ -50,7 +50,7 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
             .flatten()
             .filter(|finding| contains_object(finding));
         let (uncertain, certain): (Vec<_>, Vec<_>) = entry_findings.cloned().partition(is_uncertain);
-        for finding in gauntlet_lint::one_per_cause(certain).iter().chain(&uncertain) {
+        for finding in gauntlet_model::lint::one_per_cause(certain).iter().chain(&uncertain) {
             let mut located = lines.locate(finding, name);
             if is_uncertain(finding) {
                 located.problem.kind = UnlessSetting { finding: located.problem.kind }.into();
@@ -115,7 +115,7 @@ async fn located_at_patches(
 fn repeated_keys(entry: &Entry) -> Vec<LintFinding<'_>> {
     let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
     if chart.is_some_and(|chart| chart.apply != Apply::ClientSide) {
-        return gauntlet_lint::repeated_keys(entry.manifests());
+        return gauntlet_model::lint::repeated_keys(entry.manifests());
     }
     vec![]
 }
@@ -125,7 +125,9 @@ fn repeated_keys(entry: &Entry) -> Vec<LintFinding<'_>> {
 fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintFinding<'a>> {
     let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
     let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));
-    known.map(|(chart, values)| gauntlet_lint::unrendered_secrets(manifests, &chart.name, &values)).unwrap_or_default()
+    known
+        .map(|(chart, values)| gauntlet_model::lint::unrendered_secrets(manifests, &chart.name, &values))
+        .unwrap_or_default()
 }
 
 /// A chart directory's default values, merged with all values that the user gave. `None` for an archive, for a release
@@ -134,8 +136,9 @@ fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
     let directory = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
     let defaults = Some(directory.join("values.yaml")).filter(|file| file.exists());
     let files = defaults.iter().chain(&input.settings.values);
-    let read =
-        files.map(|file| yaml::parse_all("values", &gauntlet_confinement::text_of(file).ok()?).ok().map(Value::from));
+    let read = files.map(|file| {
+        yaml::parse_all("values", &gauntlet_machine::confinement::text_of(file).ok()?).ok().map(Value::from)
+    });
     let set = input.settings.set.iter().flat_map(|set| set.split(',')).filter_map(|pair| pair.split_once('='));
     read.chain(set.map(|(key, value)| Some(json!({key: value})))).collect()
 }

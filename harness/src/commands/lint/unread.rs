@@ -7,9 +7,10 @@ use crate::deployment::manifests::relative;
 use crate::deployment::repository::NotRead;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::render::{self, references};
-use gauntlet_core::built_in_check::ACCEPTED;
-use gauntlet_core::{Error, findings, yaml};
-use gauntlet_lint::{Problem, Unread};
+use gauntlet_findings::built_in_check::ACCEPTED;
+use gauntlet_findings::{Error, findings};
+use gauntlet_manifests::yaml;
+use gauntlet_model::lint::{Problem, Unread};
 use gauntlet_report::lint::{Gap, GapKind, Located, Report};
 use serde_json::Value;
 use std::path::Path;
@@ -72,7 +73,7 @@ fn location(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (S
         return (file, 1, "manifests".to_owned());
     };
     let line = outside.as_ref().and_then(|[root, file]| {
-        gauntlet_confinement::text_of(&kustomization)
+        gauntlet_machine::confinement::text_of(&kustomization)
             .ok()?
             .lines()
             .position(|line| line.contains(&relative(file, root)))
@@ -103,11 +104,11 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
 fn documents_in(directory: &Path) -> Vec<Value> {
     let mut files = references::local_paths(directory);
     if files.is_empty() {
-        files.extend(gauntlet_confinement::entries(directory).unwrap_or_default());
+        files.extend(gauntlet_machine::confinement::entries(directory).unwrap_or_default());
     }
     files
         .iter()
-        .filter_map(|file| yaml::parse_all("", &gauntlet_confinement::text_of(file).ok()?).ok())
+        .filter_map(|file| yaml::parse_all("", &gauntlet_machine::confinement::text_of(file).ok()?).ok())
         .flatten()
         .collect()
 }

@@ -3,10 +3,10 @@
 
 use super::clusters::Cluster;
 use gauntlet_cluster::validation::Validator;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::{Manifest, list};
-use gauntlet_lint::Refusals;
+use gauntlet_findings::Error;
+use gauntlet_manifests::pod_template::service_account;
+use gauntlet_manifests::{Manifest, list};
+use gauntlet_model::lint::Refusals;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Gap, GapKind};
 use serde_json::Value;
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
     let Some(server) = server else { return Ok(vec![]) };
     let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
-    gauntlet_lint::refusals(&server.answers(&objects, None).await)
+    gauntlet_model::lint::refusals(&server.answers(&objects, None).await)
 }
 
 /// Records which objects of each cluster the API server refuses. Clusters that share a server may have objects of the
@@ -125,7 +125,7 @@ fn batches(states: &[State<'_>]) -> Vec<Vec<usize>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
 
     #[test]
     fn clusters_share_a_server_unless_one_changes_the_answers_of_another() {

@@ -7,10 +7,10 @@ use async_trait::async_trait;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::{Provider, host};
-use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
-use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
+use gauntlet_findings::{Error, ExitCode};
+use gauntlet_manifests::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_provider_embedded::{Embedded, Policy, RequiredImages};
 use std::collections::BTreeSet;
 

@@ -11,10 +11,10 @@ pub use kind::from_arguments as kind;
 use crate::cli::{ClusterArgs, ImageArgs, KindArgs, RunArgs};
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
-use gauntlet_core::{Error, suggest};
 use gauntlet_engine::clean::Cleaned;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::system::System;
+use gauntlet_findings::{Error, suggest};
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use std::sync::Arc;
 

@@ -2,9 +2,9 @@
 //! of this machine, it is *adopted*: it gets a record, so that the cleanup deletes it. Any other cluster may belong to
 //! another user, and is adopted only with `--yes`.
 
-use gauntlet_core::Error;
 use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::retained;
+use gauntlet_findings::Error;
 use gauntlet_provider_kind::Kind;
 
 /// Records the clusters that may be deleted, and returns a remark for each of the others.

@@ -8,11 +8,11 @@ use crate::deployment::manifest_files::{
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::references::local_paths;
 use gauntlet_cluster::render::{self, tools};
-use gauntlet_core::manifests::{Manifest, list};
-use gauntlet_core::{Error, yaml};
-use gauntlet_gitops::checkout::has_extension;
-use gauntlet_gitops::environments::USUAL_NAMES;
-use gauntlet_gitops::is_of_controller;
+use gauntlet_findings::Error;
+use gauntlet_manifests::gitops::checkout::has_extension;
+use gauntlet_manifests::gitops::environments::USUAL_NAMES;
+use gauntlet_manifests::gitops::is_of_controller;
+use gauntlet_manifests::{Manifest, list, yaml};
 use gauntlet_systems::{contracts_in, is_contract};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,7 +53,7 @@ impl Candidate {
         self.reads
             .iter()
             .filter(|file| is_yaml(file))
-            .any(|file| gauntlet_confinement::text_of(file).is_ok_and(has_declaration))
+            .any(|file| gauntlet_machine::confinement::text_of(file).is_ok_and(has_declaration))
     }
 }
 
@@ -123,7 +123,8 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     let files = files_below(top, is_searched)?;
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
     let directory_or_chart = directories.into_iter().filter(|directory| directory.starts_with(top));
-    let entries = directory_or_chart.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
+    let entries =
+        directory_or_chart.filter_map(|directory| gauntlet_machine::confinement::entries(directory).ok()).flatten();
     let leads_out = |path: &Path| path.is_dir() && path.canonicalize().is_ok_and(|target| !target.starts_with(top));
     let rendered =
         || candidates.all.iter().filter(|candidate| matches!(candidate.form, Form::Chart | Form::Kustomization));
@@ -161,7 +162,7 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
             && !has_key_with_prefix(text, "kind", "CustomResourceDefinition")
     };
     let files = files_below(top, is_searched)?.into_iter().filter(|file| is_yaml(file) && !file.is_symlink());
-    let texts = files.filter_map(|file| gauntlet_confinement::text_of(&file).ok()).filter(is_relevant);
+    let texts = files.filter_map(|file| gauntlet_machine::confinement::text_of(&file).ok()).filter(is_relevant);
     let objects: Vec<Value> = texts.flat_map(|text| yaml::parse_all("", &text).unwrap_or_default()).collect();
     Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
 }
@@ -185,7 +186,10 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
 
 /// The documents in a file. Empty if the file cannot be read: the renderer reports that later.
 fn documents_in(file: &Path) -> Vec<Value> {
-    gauntlet_confinement::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
+    gauntlet_machine::confinement::text_of(file)
+        .ok()
+        .and_then(|text| yaml::parse_all("", &text).ok())
+        .unwrap_or_default()
 }
 
 /// The candidate for a directory that needs a program, such as kustomize or Helm, to render it.
@@ -221,7 +225,7 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
         |directory: &Path| if directory == top { file.parent() == Some(top) } else { file.starts_with(directory) };
     let is_omitted = others.iter().any(|candidate| candidate.form == Form::Kustomization && is_in(&candidate.path));
     // An unreadable YAML file stays a candidate, so that the reader reports the error.
-    let Ok(text) = gauntlet_confinement::text_of(file) else {
+    let Ok(text) = gauntlet_machine::confinement::text_of(file) else {
         return (!has_extension(file, &["json"])).then_some(Form::Files);
     };
     if !["metadata", "apiVersion"].iter().any(|key| has_key_with_prefix(&text, key, ""))

@@ -1,11 +1,11 @@
 //! The repository on disk: its root directory, remotes and files. This module never runs git.
 
-use gauntlet_confinement::grants::is_readable;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_gitops::checkout::outside;
-use gauntlet_gitops::identity::Identity;
-use gauntlet_gitops::{Checkout, Objects, declaration};
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::grants::is_readable;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::gitops::checkout::outside;
+use gauntlet_manifests::gitops::identity::Identity;
+use gauntlet_manifests::gitops::{Checkout, Objects, declaration};
 use std::path::{Path, PathBuf};
 
 /// How many directories above the input are searched for the repository's root if there is no `.git`.
@@ -57,7 +57,7 @@ impl Directory {
     /// # Errors
     /// The path does not exist, or is outside of the repository.
     pub fn resolved(&self, path: &Path) -> Result<PathBuf, Error> {
-        let found = gauntlet_confinement::resolve(&self.top.join(path))?;
+        let found = gauntlet_machine::confinement::resolve(&self.top.join(path))?;
         if found.starts_with(&self.top) { Ok(found) } else { Err(outside(path.display())) }
     }
 }
@@ -78,7 +78,7 @@ impl Checkout for Directory {
     }
 
     fn text(&self, file: &Path) -> Result<String, Error> {
-        gauntlet_confinement::text_of(&self.resolved(file)?)
+        gauntlet_machine::confinement::text_of(&self.resolved(file)?)
     }
 }
 
@@ -88,7 +88,7 @@ pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Ve
     let mut files = Vec::new();
     let mut unvisited = vec![directory.to_owned()];
     while let Some(directory) = unvisited.pop() {
-        for path in gauntlet_confinement::entries(&directory)? {
+        for path in gauntlet_machine::confinement::entries(&directory)? {
             if path.is_file() {
                 files.push(path);
             } else if path.is_dir() && !path.is_symlink() && is_entered(&path) {

@@ -5,11 +5,11 @@ use super::checkout::Directory;
 use super::rendering::Rendering;
 use super::{Content, Node, NotRead, Options, Place, Role, Tool, Unknown, lineage};
 use crate::deployment::manifests::plain;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::namespace::with_default_namespace;
-use gauntlet_core::manifests::{Manifest, sync};
-use gauntlet_gitops::identity::Identity;
-use gauntlet_gitops::{Context, Objects, Reference, Resolution, Source, declaration, is_source};
+use gauntlet_findings::Error;
+use gauntlet_manifests::gitops::identity::Identity;
+use gauntlet_manifests::gitops::{Context, Objects, Reference, Resolution, Source, declaration, is_source};
+use gauntlet_manifests::namespace::with_default_namespace;
+use gauntlet_manifests::{Manifest, sync};
 use std::collections::BTreeSet;
 
 /// Limits on the number and nesting depth of applications, since templates can declare new ones endlessly.

@@ -1,5 +1,5 @@
 //! Finds the applications of a repository. An application is either declared by a Flux or Argo CD object (its
-//! *declaration*), or is an overlay that no such object deploys. The crate `gauntlet_gitops` interprets the
+//! *declaration*), or is an overlay that no such object deploys. The module `gitops` interprets the
 //! declarations.
 //!
 //! - `checkout`: the top of the repository, and its files; `candidates`: what in it looks deployable
@@ -16,7 +16,7 @@ mod roots;
 #[cfg(test)]
 mod tests;
 
-pub use gauntlet_gitops::{NotRead, Tool, Unknown};
+pub use gauntlet_manifests::gitops::{NotRead, Tool, Unknown};
 
 use super::manifests::{Read, STANDARD_INPUT, relative};
 use candidates::Candidates;
@@ -25,9 +25,9 @@ use following::Follower;
 use gauntlet_cluster::chart::{Settings, is_chart};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::Renderer;
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::Manifest;
+use gauntlet_findings::Error;
+use gauntlet_manifests::Manifest;
+use gauntlet_model::contract::model::LoadRestrictor;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -190,7 +190,7 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
     let is_searched = |path: &Path| options.is_exhaustive && (path.join(".git").exists() || path == options.here);
     let is_tree =
         |path: &PathBuf| path.is_dir() && !is_chart(path) && (!candidates::is_for_kustomize(path) || is_searched(path));
-    let Some(directory) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
+    let Some(directory) = gauntlet_machine::confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
     let candidates = Candidates::from_directory(&directory)?;
     if !candidates.are_repository(&directory, options.is_exhaustive) {
         return Ok(None);

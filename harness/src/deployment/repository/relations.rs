@@ -2,10 +2,10 @@
 
 use super::following::is_repeated;
 use super::{Application, Node, Repository, Role, Tool, Unknown, lineage, names};
-use gauntlet_core::Error;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_gitops::order::Order;
-use gauntlet_gitops::{Reference, declaration};
+use gauntlet_findings::Error;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::gitops::order::Order;
+use gauntlet_manifests::gitops::{Reference, declaration};
 
 /// Builds the repository from its nodes. `is_whole` says whether the search began at the repository's root.
 pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {

@@ -12,12 +12,12 @@ use gauntlet_cluster::render::mirror::Mirror;
 use gauntlet_cluster::render::references::References;
 use gauntlet_cluster::render::tools::Tool;
 use gauntlet_cluster::render::{self, KUSTOMIZATIONS, NotRendered, Rendered, Renderer};
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::with_default_namespace;
-use gauntlet_gitops::{Chart, Checkout, Location, Source};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::gitops::{Chart, Checkout, Location, Source};
+use gauntlet_manifests::namespace::with_default_namespace;
+use gauntlet_model::contract::model::LoadRestrictor;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 

@@ -8,10 +8,10 @@ use super::following::Follower;
 use super::rendering::Rendering;
 use super::{Node, Options, Role, Unknown};
 use crate::deployment::manifests::relative;
-use gauntlet_confinement::repository_of;
-use gauntlet_core::Error;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_gitops::{Objects, declaration, environments};
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::repository_of;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::gitops::{Objects, declaration, environments};
 use std::path::{Path, PathBuf};
 
 /// Usual names of the directories that are applied by hand to bootstrap Flux or Argo CD. They count as deployed,

@@ -1,7 +1,7 @@
 //! Tests on repositories of plain manifests and Argo CD objects, which need no renderer.
 
 use super::*;
-use gauntlet_confinement::grants::allow_repository;
+use gauntlet_machine::confinement::grants::allow_repository;
 use std::fs;
 
 const WEB: &str = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {}}}\n";

@@ -2,9 +2,9 @@
 
 use super::{lineage, manifests_of, position};
 use crate::deployment::repository::Application;
-use gauntlet_core::manifests::pod_template::spec_path;
-use gauntlet_core::words::plural;
-use gauntlet_core::{Error, suggest};
+use gauntlet_findings::words::plural;
+use gauntlet_findings::{Error, suggest};
+use gauntlet_manifests::pod_template::spec_path;
 
 /// Finds the application called `name`. Without an exact match, finds the only application whose name ends with
 /// `/name`: for example, `live` finds `overlays/live`.

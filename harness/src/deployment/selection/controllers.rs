@@ -4,8 +4,8 @@
 
 use super::{Selection, Unread, is_same};
 use gauntlet_cluster::apply::name_of;
-use gauntlet_core::findings;
-use gauntlet_core::manifests::{Manifest, Manifests, absent};
+use gauntlet_findings::findings;
+use gauntlet_manifests::{Manifest, Manifests, absent};
 
 findings! {
     SyncedByController { objects: Vec<String> } = "synced-by-controller"
@@ -15,7 +15,7 @@ findings! {
 
 /// Whether an object declares applications.
 pub fn is_declaration(manifest: &Manifest) -> bool {
-    gauntlet_gitops::Tool::of(manifest).is_some()
+    gauntlet_manifests::gitops::Tool::of(manifest).is_some()
 }
 
 /// Whether an object is part of Flux's own installation, which `flux bootstrap` writes.
@@ -52,7 +52,7 @@ impl Selection {
             Vec::from_iter(self.unread.extract_if(.., is_left_to_controller).filter_map(|unread| unread.declaration));
         let drops_flux =
             left_to_controller.is_empty() && all.iter().any(is_declaration) && all.iter().any(is_part_of_flux);
-        let stays = |manifest: &Manifest| match gauntlet_gitops::is_of_controller(manifest) {
+        let stays = |manifest: &Manifest| match gauntlet_manifests::gitops::is_of_controller(manifest) {
             true if is_declaration(manifest) => left_to_controller.iter().any(|declared| is_same(declared, manifest)),
             true => !left_to_controller.is_empty() && has_controller(manifest),
             false => !(drops_flux && is_part_of_flux(manifest)),

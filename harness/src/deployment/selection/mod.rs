@@ -18,11 +18,11 @@ mod tests;
 use super::repository::{Application, NotRead, Tool};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::render::Renderer;
-use gauntlet_core::manifests::selector::service_selects;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, sync};
-use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::phases::Rules;
+use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_manifests::selector::service_selects;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, sync};
 use needs::Supplier;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -223,7 +223,7 @@ fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Ma
     let may_be_shared = |manifest: &Manifest| {
         ["Namespace", "CustomResourceDefinition"].contains(&manifest.kind())
             || (are_releases && sync::is_hook(&manifest.object))
-            || gauntlet_gitops::is_of_controller(manifest)
+            || gauntlet_manifests::gitops::is_of_controller(manifest)
     };
     manifests_of(one).iter().filter(|manifest| !may_be_shared(manifest)).find(|candidate| {
         manifests_of(other)

@@ -3,11 +3,11 @@
 
 use super::{manifests_of, position};
 use crate::deployment::repository::Application;
-use gauntlet_core::address::service_names;
-use gauntlet_core::connections::{Graph, Peer, declared};
-use gauntlet_core::manifests::pod_template::service_account;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, custom, is_of_kubernetes, list, rights, secret_source};
+use gauntlet_manifests::address::service_names;
+use gauntlet_manifests::pod_template::service_account;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, custom, is_of_kubernetes, list, rights, secret_source};
+use gauntlet_model::connections::{Graph, Peer, declared};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -103,7 +103,7 @@ fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option
     let is_wanted_resource = |manifest: &Manifest| {
         manifest.namespace() == wanted.namespace
             && wanted.is_named_after(manifest)
-            && !gauntlet_gitops::is_of_controller(manifest)
+            && !gauntlet_manifests::gitops::is_of_controller(manifest)
     };
     first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_wanted_resource))
         .or_else(|| {
@@ -162,7 +162,7 @@ fn references(manifests: &Manifests<'_>, cluster_manifests: &Manifests<'_>, call
         found.extend(of_pods(&workload, cluster_manifests, calls).into_iter().map(required));
         found.insert(optional(Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"]))));
     }
-    for manifest in manifests.all.iter().filter(|manifest| !gauntlet_gitops::is_of_controller(manifest)) {
+    for manifest in manifests.all.iter().filter(|manifest| !gauntlet_manifests::gitops::is_of_controller(manifest)) {
         let Manifest { object, .. } = manifest;
         let in_same_namespace = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
         found.insert(required(in_same_namespace(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"])));

@@ -5,7 +5,7 @@
 use super::needs::Supplier;
 use super::{dependencies, lineage, manifests_of};
 use crate::deployment::repository::{Application, Tool};
-use gauntlet_core::manifests::sync;
+use gauntlet_manifests::sync;
 use std::collections::BTreeSet;
 
 /// Pairs of application indices, in which the first application waits for the second.
@@ -43,8 +43,8 @@ fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let child_step = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
     let others = manifests_of(&all[parent]).iter();
-    let others =
-        others.filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(manifest));
+    let others = others
+        .filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_manifests::gitops::is_of_controller(manifest));
     let steps = BTreeSet::from_iter(others.flat_map(|manifest| sync::steps(&manifest.object)));
     match (*steps.first()? < child_step, *steps.last()? > child_step) {
         (true, false) => Some((child, parent)),

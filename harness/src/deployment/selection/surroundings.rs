@@ -4,9 +4,9 @@
 
 use super::manifests_of;
 use crate::deployment::repository::Application;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::selector::service_selects;
-use gauntlet_core::manifests::workload::Workload;
+use gauntlet_manifests::Manifest;
+use gauntlet_manifests::selector::service_selects;
+use gauntlet_manifests::workload::Workload;
 
 pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
     let chosen_manifest = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::deployment::repository::Content;
-use gauntlet_core::ExitCode;
+use gauntlet_findings::ExitCode;
 use serde_json::{Value, json};
 
 fn object(kind: &str, name: &str, spec: &Value) -> Value {

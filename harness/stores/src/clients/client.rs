@@ -1,16 +1,16 @@
 //! The load clients of a deployment, derived from the contract alone.
 
 use crate::driver;
-use gauntlet_core::Seed;
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::DurableConsumer;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::objective::Pipeline;
-use gauntlet_core::contract::own_client::OwnClient;
-use gauntlet_core::contract::records::Records;
-use gauntlet_core::contract::store::{Proxy, Store};
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::endpoint::Endpoint;
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::DurableConsumer;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::objective::Pipeline;
+use gauntlet_model::contract::own_client::OwnClient;
+use gauntlet_model::contract::records::Records;
+use gauntlet_model::contract::store::{Proxy, Store};
+use gauntlet_recording::Seed;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -2,15 +2,16 @@
 //! load). Variables refer to the system's Secrets with `secretKeyRef`, and do not contain their values.
 
 use super::client::{Client, Load, Session};
-use crate::driver::{self, client::Connection};
-use gauntlet_core::Seed;
-use gauntlet_core::checks::answers::PAUSE_OF_REQUESTS_MS;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::objective::{CLIENTS_WAIT, Pipeline};
-use gauntlet_core::contract::records::Records;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::endpoint::Endpoint;
+use crate::driver::client::Connection;
+use crate::driver::{self};
+use gauntlet_checks::answers::PAUSE_OF_REQUESTS_MS;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::objective::{CLIENTS_WAIT, Pipeline};
+use gauntlet_model::contract::records::Records;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::Seed;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -1,15 +1,15 @@
 //! Supports clients of *inferred* stores, which Gauntlet found in the manifests and which no contract lists. Reads the
 //! servers' current settings from the cluster, and lists the pods that NetworkPolicies must let the clients reach.
 
-use gauntlet_core::Error;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::DeploymentContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Describes and starts a single client, which is the agent running in a pod. `gauntlet-clients` runs several clients
+//! Describes and starts a single client, which is the agent running in a pod. An experiment runs several clients
 //! together as a fleet.
 //!
 //! - [`client`]: the clients of a deployment

@@ -2,14 +2,14 @@
 //! container, where the agent starts the user's program.
 
 use gauntlet_cluster::{agent_pod, apply};
-use gauntlet_core::Error;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::own_client::OwnClient;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::workload::{PodReference, RequiredObject, references};
-use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::InspectionContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::workload::{PodReference, RequiredObject, references};
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::own_client::OwnClient;
 use serde_json::{Value, json};
 
 /// Where the volume with the agent is mounted.

@@ -5,9 +5,9 @@ use super::environment::{TLS, environment};
 use super::own;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::ownership;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::selector::selects;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::selector::selects;
+use gauntlet_model::contract::OverlayContract;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
     use crate::clients::client::SecretRef;
 
-    fn contract() -> gauntlet_core::Contract {
+    fn contract() -> gauntlet_model::Contract {
         crate::systems::load("cordum").unwrap().contract
     }
 

@@ -2,11 +2,12 @@
 //! writes and reads data through the application's API. It never sends a request to a host outside the deployment.
 
 use super::environment::variable_of;
-use gauntlet_core::contract::records::Records;
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Error, dns, suggest};
 use gauntlet_engine::DeploymentContext;
+use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, suggest};
+use gauntlet_manifests::dns;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_model::contract::records::Records;
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::Api;
 use serde_json::Value;

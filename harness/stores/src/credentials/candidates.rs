@@ -4,7 +4,7 @@ use super::certificates::identities;
 use super::given::{Given, Relation};
 use super::settings::{self, Found};
 use crate::driver::credentials::CredentialRules;
-use gauntlet_core::credentials::{Candidates, Credentials};
+use gauntlet_model::credentials::{Candidates, Credentials};
 use std::collections::BTreeSet;
 
 const MAX_CREDENTIAL_SETS: usize = 64;

@@ -1,7 +1,7 @@
 //! Finds the certificates for which a container has the private key.
 
 use super::given::Given;
-use gauntlet_core::credentials::Identity;
+use gauntlet_model::credentials::Identity;
 
 /// Pairs each private key with the certificates whose file names are most similar. The server will reject wrong pairs.
 pub fn identities(container: &Given) -> Vec<Identity> {

@@ -2,7 +2,7 @@
 //! container reads the secrets that it already has, and gets the others on stdin.
 
 use super::given::Given;
-use gauntlet_core::credentials::{Credentials, Identity, VARIABLE};
+use gauntlet_model::credentials::{Credentials, Identity, VARIABLE};
 
 /// A script that passes a certificate and its key to the command through pipes. It is used if the container does not
 /// already have them as files. Temporary files would not work, since the container may have no writable directory.
@@ -65,7 +65,7 @@ fn quoted(text: &str) -> String {
 mod tests {
     use super::super::given::Relation;
     use super::*;
-    use gauntlet_core::credentials::Tls;
+    use gauntlet_model::credentials::Tls;
     use std::process::Command;
 
     #[test]

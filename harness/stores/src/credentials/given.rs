@@ -1,6 +1,6 @@
 //! The variables, arguments and files of one container, as text.
 
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
 

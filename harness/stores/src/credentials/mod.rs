@@ -17,10 +17,10 @@ mod sources;
 pub use given::Given;
 pub use sources::Sources;
 
-use gauntlet_core::Error;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::credentials::ClientCredentials;
 use gauntlet_engine::ResultContext;
+use gauntlet_findings::Error;
+use gauntlet_model::contract::store::Store;
+use gauntlet_model::credentials::ClientCredentials;
 
 /// Returns the current credentials for a new client of the store. They are read again, since an upgrade may have
 /// changed them since Gauntlet first logged in to the store.

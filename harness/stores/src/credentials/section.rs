@@ -1,13 +1,13 @@
 //! The credentials that a contract supplies for stores.
 
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::ManifestName;
-use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::{Entry, SectionEntry};
-use gauntlet_core::contract::store::SecretKey;
-use gauntlet_core::credentials::{Credentials, Identity, Tls};
-use gauntlet_core::error::WithContext;
 use gauntlet_engine::ResultContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_model::contract::model::ManifestName;
+use gauntlet_model::contract::reference::{OverlayFilter, Ref};
+use gauntlet_model::contract::section::{Entry, SectionEntry};
+use gauntlet_model::contract::store::SecretKey;
+use gauntlet_model::credentials::{Credentials, Identity, Tls};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use serde::Deserialize;
@@ -97,8 +97,9 @@ async fn value(ctx: &ResultContext, namespace: &str, name: &str, key: &str) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::section::Section;
-    use gauntlet_core::{Contract, Redactor};
+    use gauntlet_model::Contract;
+    use gauntlet_model::contract::section::Section;
+    use gauntlet_recording::Redactor;
 
     #[test]
     fn the_suggested_line_is_valid_and_survives_redaction() {

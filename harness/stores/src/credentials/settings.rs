@@ -1,7 +1,7 @@
 //! Finds credentials for any kind of store in a container's settings: in URLs, and under names such as `DB_PASSWORD`.
 
 use super::given::Given;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
 use std::sync::LazyLock;

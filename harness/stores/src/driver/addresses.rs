@@ -1,7 +1,7 @@
 //! Maps addresses to pods, and pods to addresses, without I/O.
 
-use gauntlet_core::dns;
-use gauntlet_core::manifests::selector::carries;
+use gauntlet_manifests::dns;
+use gauntlet_manifests::selector::carries;
 use k8s_openapi::api::core::v1::{Pod, Service, ServicePort};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;

@@ -1,8 +1,8 @@
 //! The configuration of a store's test client. The client runs in the agent, which is the program in Gauntlet's own
 //! pods.
 
-use gauntlet_core::Seed;
-use gauntlet_core::contract::store::Store;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::Seed;
 use serde_json::Value;
 
 /// The name of the durable JetStream consumer that reads the clients' test stream.

@@ -1,7 +1,7 @@
 //! The rules by which credentials are found and used for each kind of store.
 
-use gauntlet_core::credentials::{Candidates, Credentials};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::credentials::{Candidates, Credentials};
 
 pub trait CredentialRules: Sync {
     /// Prefixes, such as `redis`, that show that a URL or a setting belongs to this kind of store. They are matched

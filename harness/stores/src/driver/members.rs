@@ -3,10 +3,10 @@
 use super::addresses;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::ready;
-use gauntlet_core::Error;
-use gauntlet_core::contract::store::{Part, Store};
-use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_engine::InspectionContext;
+use gauntlet_findings::Error;
+use gauntlet_model::contract::store::{Part, Store};
+use gauntlet_model::contract::workload::WorkloadEntry;
 use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
 use serde::Deserialize;

@@ -32,13 +32,13 @@ pub mod watch;
 pub use members::Members;
 
 use client::{ClientSpec, Connection};
-use gauntlet_core::built_in_check;
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::{DurableConsumer, Tolerance};
+use gauntlet_findings::built_in_check;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::check::Validation;
+use gauntlet_model::contract::store::{Store, StoreKind};
 use replicated::Replicated;
 use setting::Setting;
 use std::any::Any;
@@ -118,7 +118,7 @@ pub trait Driver: Any + Send + Sync {
     }
 
     /// What a server needs from its manifests, for `lint`; `None` unless the container is a server of this kind.
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs>;
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs>;
 
     /// The TCP ports on which other members call this container.
     fn peer_ports(&self, server: &Container<'_>) -> Vec<u16> {

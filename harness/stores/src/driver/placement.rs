@@ -6,11 +6,13 @@
 use super::members::Members;
 use super::replicated::{self, Election, Question};
 use super::watch::expect;
-use gauntlet_core::checks::kinds::SLOTS_SERVED;
-use gauntlet_core::checks::status::Condition;
-use gauntlet_core::status::{Group, Status};
-use gauntlet_core::{CheckKind, Error, Situation};
+use gauntlet_checks::kinds::SLOTS_SERVED;
+use gauntlet_checks::status::Condition;
 use gauntlet_engine::InspectionContext;
+use gauntlet_findings::Error;
+use gauntlet_model::Situation;
+use gauntlet_recording::CheckKind;
+use gauntlet_recording::status::{Group, Status};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -122,7 +124,7 @@ impl Layout {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::status::{Member, Role};
+    use gauntlet_recording::status::{Member, Role};
 
     /// Members 0 to 2 are primaries, and 3 to 5 their replicas in that order. `nodes` has one letter for each member's
     /// node.

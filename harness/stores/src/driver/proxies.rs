@@ -1,11 +1,11 @@
 //! Recognises in manifests the workloads that may be proxies of a store, without I/O.
 
-use gauntlet_core::contract::store::Proxy;
-use gauntlet_core::manifests::endpoint::is_headless;
-use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::manifests::stores::program;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifests, is_tcp, list, target_port};
+use gauntlet_manifests::endpoint::is_headless;
+use gauntlet_manifests::settings::Settings;
+use gauntlet_manifests::stores::program;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifests, is_tcp, list, target_port};
+use gauntlet_model::contract::store::Proxy;
 use serde_json::Value;
 
 /// General-purpose proxies. A workload that runs one is considered only if its configuration names the store.
@@ -61,7 +61,7 @@ pub fn suggested<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::manifests::Manifest;
+    use gauntlet_manifests::Manifest;
     use serde_json::json;
 
     /// The proxy endpoints that are suggested for a workload with this image, argument and port. The store is a

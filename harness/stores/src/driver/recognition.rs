@@ -1,11 +1,11 @@
 //! Helpers with which drivers recognise their servers in manifests, and find the servers' addresses.
 
-use gauntlet_core::contract::candidate::{Candidate, Redundancy};
-use gauntlet_core::contract::store::Inferred;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::endpoint::is_headless;
-use gauntlet_core::manifests::workload::{PROBES, container_ports};
-use gauntlet_core::manifests::{Manifest, list, target_port};
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::endpoint::is_headless;
+use gauntlet_manifests::workload::{PROBES, container_ports};
+use gauntlet_manifests::{Manifest, list, target_port};
+use gauntlet_model::contract::candidate::{Candidate, Redundancy};
+use gauntlet_model::contract::store::Inferred;
 use serde_json::{Value, json};
 
 /// An upper bound on a store's members, since a manifest may state any number of replicas.

@@ -5,11 +5,11 @@ use super::members::Members;
 use super::tolerance;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::objective::Consensus;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::status::{Settings, Status};
-use gauntlet_core::{Finding, built_in_check, findings};
+use gauntlet_findings::{Finding, built_in_check, findings};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::objective::Consensus;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Settings, Status};
 use std::time::Duration;
 
 findings! {

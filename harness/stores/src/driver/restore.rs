@@ -3,8 +3,8 @@
 //! The agent reads and writes the data with its commands `seed`, `contents` and `inventory`.
 
 use async_trait::async_trait;
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::inventory::Inventory;
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::inventory::Inventory;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

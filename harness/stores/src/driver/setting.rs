@@ -1,10 +1,10 @@
 //! Server settings that the contract specifies for a store: when data is synced to disk,
 //! and when a member counts as failed.
 
-use gauntlet_core::checks::status;
-use gauntlet_core::contract::reference::Ref;
-use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::{CheckKind, check_kinds};
+use gauntlet_checks::status;
+use gauntlet_manifests::settings::Settings;
+use gauntlet_model::contract::reference::Ref;
+use gauntlet_recording::{CheckKind, check_kinds};
 
 check_kinds! {
     pub SYNC_INTERVAL = "sync-interval", "{subject} syncs to disk at the promised interval",

@@ -1,8 +1,8 @@
 //! Collects the settings that manifests state for one server. Ignores other containers and files that the server never
 //! reads.
 
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::list;
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::list;
 use regex::Regex;
 use std::path::Path;
 

@@ -2,9 +2,9 @@
 
 use super::members::Members;
 use async_trait::async_trait;
-use gauntlet_core::Finding;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::dataset::Snapshot;
+use gauntlet_findings::Finding;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::dataset::Snapshot;
 
 /// A pod that runs Gauntlet's agent, and connects to a store in the same way as the store's clients.
 #[async_trait]

@@ -1,10 +1,10 @@
 //! Builds the tolerances (allowed downtime and data loss) that several kinds of stores share. Checks apply them to the
 //! faults that have hit a store.
 
-use gauntlet_core::checks::input::Allowance;
-use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Share, Tolerance};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
+use gauntlet_checks::input::Allowance;
+use gauntlet_checks::judge::{Failover, Persistence, Replicas, Share, Tolerance};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
 use std::time::Duration;
 
 /// The default time limit for a failover. It is longer than Sentinel, a Redis Cluster, Patroni and Raft need to replace

@@ -3,13 +3,15 @@
 
 use super::members::Members;
 use super::replicated::{self, Detail, Election, Question, RunningClients};
-use gauntlet_core::checks::status::{Condition, REPLICAS_IN_SYNC, State, StatusCheck};
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::duration::micros;
-use gauntlet_core::status::{Sample, Status};
-use gauntlet_core::{Check, CheckKind, Error, Situation, Subject};
+use gauntlet_checks::status::{Condition, REPLICAS_IN_SYNC, State, StatusCheck};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::micros;
+use gauntlet_model::Situation;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Sample, Status};
+use gauntlet_recording::{Check, CheckKind, Subject};
 use parking_lot::Mutex;
 use std::time::Duration;
 

@@ -7,9 +7,9 @@ pub mod section;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::driver;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::inventory::Inventory;
 use gauntlet_engine::InspectionContext;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::inventory::Inventory;
 use std::time::Duration;
 
 /// How long a store may take to accept a connection and count a few million rows or keys.

@@ -1,10 +1,10 @@
 //! What a contract declares about the application's data.
 
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::model::ManifestName;
-use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::{Entry, SectionEntry};
-use gauntlet_core::contract::store::Store;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::model::ManifestName;
+use gauntlet_model::contract::reference::{OverlayFilter, Ref};
+use gauntlet_model::contract::section::{Entry, SectionEntry};
+use gauntlet_model::contract::store::Store;
 use serde::Deserialize;
 
 /// A part of the application's data that may be lost, or that backups leave out on purpose.

@@ -4,7 +4,7 @@ use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::driver::survey::{Answer, Role};
 use crate::driver::{self, Members, addresses};
-use gauntlet_core::contract::store::Store;
+use gauntlet_model::contract::store::Store;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::Deserialize;

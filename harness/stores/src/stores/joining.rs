@@ -4,11 +4,11 @@ use super::candidates::is_same_protocol;
 use crate::driver::survey::{Answer, Group, Role, Server, Shape};
 use crate::driver::{self, addresses};
 use gauntlet_cluster::ready::is_finished;
-use gauntlet_core::contract::candidate::Redundancy;
-use gauntlet_core::contract::store::{Part, Store};
-use gauntlet_core::findings;
-use gauntlet_core::yaml::Located;
 use gauntlet_engine::confirmed::Unusable;
+use gauntlet_findings::findings;
+use gauntlet_manifests::yaml::Located;
+use gauntlet_model::contract::candidate::Redundancy;
+use gauntlet_model::contract::store::{Part, Store};
 use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
 use std::sync::Arc;
@@ -154,7 +154,7 @@ pub(super) fn describe(servers: &[Server], services: &[Service]) -> Result<(Stor
 mod tests {
     use super::*;
     use crate::stores::Kind;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
     use serde_json::{Value, from_value, json};
 
     const MYSQL: &str = "mysql: {database: d, user: u}";

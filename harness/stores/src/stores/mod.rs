@@ -28,9 +28,9 @@ pub use proxies::may_have_proxy;
 pub use section::SECTION;
 
 use crate::driver::bind;
-use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::contract::store::StoreKind;
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::candidate::Candidate;
+use gauntlet_model::contract::store::StoreKind;
 use serde::Deserialize;
 
 /// The kind of a store, with the settings that its clients and checks need.
@@ -91,6 +91,6 @@ fn primary_elsewhere(server: &Container<'_>) -> Option<String> {
 }
 
 /// What a container needs from its manifests, if it is the server of a store.
-pub fn needs(server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+pub fn needs(server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
     [redis::needs, nats::needs, etcd::needs, postgres::needs, mysql::needs].into_iter().find_map(|needs| needs(server))
 }

@@ -1,7 +1,6 @@
 //! Tests the lint findings that depend on what each kind of store needs from its manifests.
 
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::yaml;
+use gauntlet_manifests::{Manifest, yaml};
 
 /// A Deployment with a headless Service, the PVC `data`, and the ConfigMap `files`.
 fn server(name: &str, spec: &str, container: &str) -> String {
@@ -26,8 +25,10 @@ fn configured(container: &str, file: &str) -> String {
 /// Lints the manifests in `text`, and returns the field `value` of each finding that has this `code`.
 fn found(text: &str, code: &str, value: &str) -> String {
     let manifests = Manifest::rendered(&yaml::parse_all("m", text).unwrap());
-    let all =
-        gauntlet_lint::check(&manifests, &[], super::needs).findings.into_iter().map(|finding| finding.problem.kind);
+    let all = gauntlet_model::lint::check(&manifests, &[], super::needs)
+        .findings
+        .into_iter()
+        .map(|finding| finding.problem.kind);
     let values =
         all.filter(|finding| finding.code == code).map(|finding| finding.values[value].to_string().replace('"', ""));
     values.collect::<Vec<_>>().join(" ")

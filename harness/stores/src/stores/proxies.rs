@@ -11,13 +11,15 @@ use crate::clients::{Client, admission, inferred};
 use crate::driver::proxies::suggested;
 use crate::driver::survey::{Role, Server};
 use crate::driver::{self, Members, addresses};
-use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
-use gauntlet_core::contract::store::{Proxy, Store};
-use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, built_in_check, findings};
+use gauntlet_checks::kinds::SERVICE_ANSWERS;
 use gauntlet_engine::InspectionContext;
+use gauntlet_findings::{Error, built_in_check, findings};
+use gauntlet_manifests::settings::Settings;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::Situation;
+use gauntlet_model::contract::store::{Proxy, Store};
+use gauntlet_recording::{Check, CheckResult, Subject};
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
 use parking_lot::Mutex;
@@ -234,7 +236,7 @@ mod tests {
     #[test]
     fn a_proxy_without_a_server_fails_unless_it_may_serve_other_clients() {
         let store = "{name: db, kind: etcd, workload: db, port: 1, endpoints: []}";
-        let store: Store = gauntlet_core::yaml::parse("store", store).unwrap();
+        let store: Store = gauntlet_manifests::yaml::parse("store", store).unwrap();
         for (settings, is_closed, fails) in [
             ("server db db:6379 check", true, true),
             ("bind :6379 ssl crt /tls", true, false),

@@ -2,12 +2,12 @@
 
 use super::SECTION;
 use crate::driver;
-use gauntlet_core::Contract;
-use gauntlet_core::checks::judge::Persistence;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_proposal::{Model, Source, propose};
+use gauntlet_checks::judge::Persistence;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::Manifest;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::model::LoadRestrictor;
+use gauntlet_model::proposal::{Model, Source, propose};
 
 const SOURCE: Source<'static> = Source {
     name: "shop",
@@ -19,7 +19,7 @@ const SOURCE: Source<'static> = Source {
 };
 
 fn manifests(text: &str) -> Vec<Manifest> {
-    let objects = gauntlet_core::yaml::parse_all("m", text).unwrap();
+    let objects = gauntlet_manifests::yaml::parse_all("m", text).unwrap();
     objects.into_iter().map(|object| Manifest { object, file: "deploy/all.yaml".to_owned() }).collect()
 }
 
@@ -122,7 +122,7 @@ fn clients_log_in_to_a_database_as_the_manifests_say() {
     ] {
         let (text, contract) = proposed(&format!("{}{further}", single("postgres:16.3", "[]", &env, true)));
         let [store] = &contract.stores[..] else { panic!("one store\n{text}") };
-        let written: serde_json::Value = gauntlet_core::yaml::parse("system.yaml", &text).unwrap();
+        let written: serde_json::Value = gauntlet_manifests::yaml::parse("system.yaml", &text).unwrap();
         assert_eq!(written["stores"][0]["kind"], serde_json::json!({"postgres": {"database": database, "user": user}}));
         let password = store.password.as_ref().unwrap();
         let found = (password.secret.as_str(), password.key.as_str(), password.in_manifests);

@@ -2,12 +2,12 @@
 
 use super::{Kind, recognise};
 use crate::driver;
-use gauntlet_core::Contract;
-use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::section::Section;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::problem::Problem;
-use gauntlet_core::yaml::Document;
+use gauntlet_findings::problem::Problem;
+use gauntlet_manifests::yaml::Document;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::check::Validation;
+use gauntlet_model::contract::section::Section;
+use gauntlet_model::contract::store::Store;
 use schemars::{Schema, SchemaGenerator};
 use serde::Deserialize;
 
@@ -69,8 +69,8 @@ fn sizes(store: &Store, validation: &mut Validation<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::contract::store::StoreKind;
-    use gauntlet_core::yaml;
+    use gauntlet_manifests::yaml;
+    use gauntlet_model::contract::store::StoreKind;
     use std::time::Duration;
 
     #[test]

@@ -2,14 +2,14 @@
 //!
 //! Two servers that accept writes must be connected, directly or through other servers, in two cases: a Service or
 //! proxy balances clients over both, or one server is configured to join the other. Without that connection, a client
-//! misses what another client has written. Replicas are checked separately, through the [status](gauntlet_core::status)
-//! of their store.
+//! misses what another client has written. Replicas are checked separately, through the
+//! [status](gauntlet_recording::status) of their store.
 
 use super::proxies::Reached;
 use crate::driver::addresses;
 use crate::driver::survey::{Role, Server};
-use gauntlet_core::words::list;
-use gauntlet_core::{Finding, findings};
+use gauntlet_findings::words::list;
+use gauntlet_findings::{Finding, findings};
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -108,7 +108,7 @@ fn linked<'a>(server: &Server, all: &'a [Server], services: &[Service]) -> Vec<&
 mod tests {
     use super::*;
     use crate::driver::survey::Answer;
-    use gauntlet_core::contract::store::Proxy;
+    use gauntlet_model::contract::store::Proxy;
     use serde_json::{Value, from_value, json};
     use std::sync::Arc;
 
@@ -120,7 +120,7 @@ mod tests {
         let pods = |digits: &str| digits.chars().map(|digit| format!("db-{digit}:1")).collect::<Vec<_>>();
         let store = "{name: db, kind: etcd, workload: db, port: 1, endpoints: []}";
         Server {
-            store: gauntlet_core::yaml::parse("store", store).unwrap(),
+            store: gauntlet_manifests::yaml::parse("store", store).unwrap(),
             pod: Arc::new(from_value(pod).unwrap()),
             answer: Answer { role, peers: pods(peers), links: (links != "?").then(|| pods(links)), facts: json!({}) },
         }

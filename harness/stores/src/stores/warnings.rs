@@ -6,11 +6,13 @@ use super::{candidates, redis};
 use crate::clients::inferred;
 use crate::driver::stated::Stated;
 use crate::driver::{Members, addresses};
-use gauntlet_core::checks::status::REPLICAS_IN_SYNC;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::{Error, Finding, Situation, Subject, built_in_check, findings};
+use gauntlet_checks::status::REPLICAS_IN_SYNC;
 use gauntlet_engine::{InspectionContext, Plan};
+use gauntlet_findings::{Error, Finding, built_in_check, findings};
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::Situation;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::{Pod, Service};
 
 findings! {

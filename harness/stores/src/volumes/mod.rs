@@ -4,7 +4,8 @@
 pub mod own;
 pub mod section;
 
-use gauntlet_core::{check_kinds, findings};
+use gauntlet_findings::findings;
+use gauntlet_recording::check_kinds;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 
 check_kinds! {

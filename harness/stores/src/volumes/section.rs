@@ -1,9 +1,9 @@
 //! Promises about the system's volumes, independent of their provisioner.
 
-use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::reference::{OverlayFilter, Ref};
-use gauntlet_core::contract::section::{Entry, SectionEntry};
-use gauntlet_core::yaml::Located;
+use gauntlet_manifests::yaml::Located;
+use gauntlet_model::contract::check::Validation;
+use gauntlet_model::contract::reference::{OverlayFilter, Ref};
+use gauntlet_model::contract::section::{Entry, SectionEntry};
 use serde::Deserialize;
 
 /// PVCs whose volumes are bound to a node. The loss of a node or a zone tests that.

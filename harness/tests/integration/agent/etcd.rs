@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use super::{AGENT, assert_changes_kept};
-use gauntlet_core::dataset::revisions::RevisionsDump;
-use gauntlet_histories::checkers::Conclusion;
-use gauntlet_histories::checkers::{revisions, writes};
+use gauntlet_histories::checkers::{Conclusion, revisions, writes};
+use gauntlet_recording::dataset::revisions::RevisionsDump;
 use serde_json::{Value, json};
 use test_servers::agent::Client;
 use test_servers::etcd::Cluster;

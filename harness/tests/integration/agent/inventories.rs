@@ -3,8 +3,8 @@
 use std::process::Command;
 
 use super::{AGENT, PROGRAM};
-use gauntlet_core::inventory::Inventory;
-use gauntlet_core::inventory::row_sample::RowSample;
+use gauntlet_recording::inventory::Inventory;
+use gauntlet_recording::inventory::row_sample::RowSample;
 use test_servers::{etcd, nats, postgres, redis, require, stdout_of};
 
 /// Writes the test dataset, and returns a line for each item of the inventory.

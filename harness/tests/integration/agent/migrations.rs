@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::PROGRAM;
-use gauntlet_core::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
+use gauntlet_recording::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use test_servers::postgres::Server;
 use test_servers::{Process, require, strings};
 

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use super::PROGRAM;
-use gauntlet_core::node_agent::{Container, DialOutcome, Direction, Request, Response, Rule};
+use gauntlet_recording::node_agent::{Container, DialOutcome, Direction, Request, Response, Rule};
 use tempfile::TempDir;
 use test_servers::{Process, require, stdout_of, strings, wait_until};
 

@@ -4,9 +4,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use super::{AGENT, PROGRAM, assert_changes_kept, await_wrong_answer};
-use gauntlet_core::dataset::tables::TablesDump;
 use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Conclusion, registers, transfers};
+use gauntlet_recording::dataset::tables::TablesDump;
 use serde_json::json;
 use test_servers::postgres::Server;
 use test_servers::{require, stdout_of};

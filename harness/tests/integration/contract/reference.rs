@@ -5,9 +5,9 @@
 
 use super::schema::{bundled, schema, test_schema};
 use crate::support::{assert_published, root};
-use gauntlet_core::yaml;
-use gauntlet_experiments::schedule;
-use gauntlet_proposal::flow;
+use gauntlet_manifests::yaml;
+use gauntlet_model::proposal::flow;
+use gauntlet_scenarios::experiments::schedule;
 use gauntlet_scenarios::registry;
 use serde_json::{Value, json};
 use std::fmt::Write as _;

@@ -3,11 +3,12 @@
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration contract::` regenerates it, and the reference page too.
 
 use crate::support::{assert_published, root};
-use gauntlet_core::contract::policy::Ingress;
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::{Contract, yaml};
-use gauntlet_experiments::schedule::Schedule;
-use gauntlet_proposal::SCHEMA_FILE;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::yaml;
+use gauntlet_model::Contract;
+use gauntlet_model::contract::policy::Ingress;
+use gauntlet_model::proposal::SCHEMA_FILE;
+use gauntlet_scenarios::experiments::schedule::Schedule;
 use gauntlet_scenarios::registry;
 use schemars::Schema;
 use schemars::generate::SchemaSettings;

@@ -1,10 +1,10 @@
 //! What a test deploys: a system, one of its overlays, and perhaps a mutant.
 
 use crate::support::machine;
-use gauntlet_core::Error;
-use gauntlet_core::contract::OverlayContract;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{RerunCommand, Scenario};
+use gauntlet_findings::Error;
+use gauntlet_model::contract::OverlayContract;
 use gauntlet_scenarios::registry;
 use gauntlet_systems::{Found, Mutant};
 

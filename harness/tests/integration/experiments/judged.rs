@@ -1,6 +1,6 @@
 //! The result of one scenario, and what tests expect of it.
 
-use gauntlet_core::{Observations, Verdict};
+use gauntlet_recording::{Observations, Verdict};
 use gauntlet_report::text;
 use gauntlet_systems::Mutant;
 use live_test::Failed;

@@ -3,9 +3,9 @@
 
 use super::case::Case;
 use super::run::run;
-use gauntlet_core::Verdict;
-use gauntlet_core::matrix::probes::Reached;
 use gauntlet_provider_embedded::Embedded;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::matrix::probes::Reached;
 use live_test::{Failed, Test};
 use std::collections::BTreeSet;
 

@@ -3,14 +3,14 @@
 use super::case::Case;
 use super::judged::Judged;
 use gauntlet_cluster::Provider;
-use gauntlet_core::digest::Expected;
-use gauntlet_core::event::{Consumer, Event, Record};
-use gauntlet_core::{RunId, Seed};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::plan::Planned;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, Scenario, Schedule};
+use gauntlet_manifests::digest::Expected;
+use gauntlet_recording::event::{Consumer, Event, Record};
+use gauntlet_recording::{RunId, Seed};
 use gauntlet_scenarios::registry;
 use live_test::Failed;
 use std::collections::BTreeMap;

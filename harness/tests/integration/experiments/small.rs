@@ -6,7 +6,7 @@ use super::case::Case;
 use super::judged::Judged;
 use super::kind::{self, SharedKind};
 use super::run::run;
-use gauntlet_core::Outcome;
+use gauntlet_findings::Outcome;
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_systems::Mutant;
 use live_test::{Failed, Test};

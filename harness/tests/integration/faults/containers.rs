@@ -1,18 +1,18 @@
 //! Tests CPU stress, memory stress and clock skew in a container with resource limits, also across container restarts.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
-use gauntlet_chaos::crash::{CrashContainer, status_of};
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::followed::Followed;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::skew::{SkewClock, TimeRead};
-use gauntlet_chaos::stress::{LimitExceeded, StressContainer};
 use gauntlet_cluster::exec::{ContainerRef, exec};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::beyond_api::{Stress, StressRequest, StressState};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::Proof;
+use gauntlet_faults::crash::{CrashContainer, status_of};
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::followed::Followed;
+use gauntlet_faults::inject;
+use gauntlet_faults::skew::{SkewClock, TimeRead};
+use gauntlet_faults::stress::{LimitExceeded, StressContainer};
+use gauntlet_recording::Proof;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Api, PostParams};

@@ -1,11 +1,11 @@
 //! Pods that are killed.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::replace::{KillPods, PodId};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::{own_pods, ready};
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::inject;
+use gauntlet_faults::replace::{KillPods, PodId};
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use serde_json::{Value, json};

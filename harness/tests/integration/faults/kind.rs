@@ -2,17 +2,18 @@
 //! nodes of an embedded cluster, as Docker would the nodes of a kind cluster.
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
-use gauntlet_chaos::fault::{Fault, FaultContext};
-use gauntlet_chaos::inject;
-use gauntlet_chaos::open_faults::{heal_all, still_open};
-use gauntlet_chaos::outage::NodeOutage;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::node_agent::NodeAgents;
-use gauntlet_core::{Capability, Proof};
+use gauntlet_faults::fault::{Fault, FaultContext};
+use gauntlet_faults::inject;
+use gauntlet_faults::open_faults::{heal_all, still_open};
+use gauntlet_faults::outage::NodeOutage;
+use gauntlet_model::Capability;
 use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
 use gauntlet_provider_kind::topology::{NodeImage, Topology};
+use gauntlet_recording::Proof;
 use live_test::Failed;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};

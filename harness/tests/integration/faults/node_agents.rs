@@ -2,15 +2,15 @@
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
 use super::{containers, overlap, traffic};
-use gauntlet_chaos::crash::CrashContainer;
-use gauntlet_chaos::fault::{Fault, FaultContext};
-use gauntlet_chaos::inject;
-use gauntlet_chaos::traffic::NetworkPartition;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::Party;
-use gauntlet_core::Capability;
+use gauntlet_faults::crash::CrashContainer;
+use gauntlet_faults::fault::{Fault, FaultContext};
+use gauntlet_faults::inject;
+use gauntlet_faults::traffic::NetworkPartition;
+use gauntlet_model::Capability;
 use gauntlet_provider_kubeconfig::Kubeconfig;
 use kube::config::Kubeconfig as File;
 

@@ -1,14 +1,14 @@
 //! Node outages (stop, freeze, disconnect) and API server outages.
 
 use super::support::{Outcome, check, cluster_test, reaches, reaches_again, run_pods, shown, text};
-use gauntlet_chaos::api_outage::ApiOutage;
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::open_faults::heal_all;
-use gauntlet_chaos::outage::{NodeOutage, Outage};
-use gauntlet_chaos::paths::NoAnswerBefore;
 use gauntlet_cluster::traffic::DialOutcome;
-use gauntlet_core::Proof;
+use gauntlet_faults::api_outage::ApiOutage;
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::inject;
+use gauntlet_faults::open_faults::heal_all;
+use gauntlet_faults::outage::{NodeOutage, Outage};
+use gauntlet_faults::paths::NoAnswerBefore;
+use gauntlet_recording::Proof;
 use live_test::Failed;
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,12 +1,12 @@
 //! Tests process pauses and container crashes, also while another fault kills their pod or stops their node.
 
 use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
-use gauntlet_chaos::crash::CrashContainer;
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::pause::PauseProcess;
-use gauntlet_chaos::replace::{KillPods, KilledAndGone, PodId};
-use gauntlet_core::Proof;
+use gauntlet_faults::crash::CrashContainer;
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::inject;
+use gauntlet_faults::pause::PauseProcess;
+use gauntlet_faults::replace::{KillPods, KilledAndGone, PodId};
+use gauntlet_recording::Proof;
 
 async fn all(fault_context: &FaultContext) -> Outcome {
     let node = fault_context.cluster.workers().first().ok_or("there is no node")?;

@@ -1,15 +1,15 @@
 //! Test helpers: a cluster, pods on it, and connectivity checks.
 
-use gauntlet_chaos::Journal;
-use gauntlet_chaos::fault::FaultContext;
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Provider};
-use gauntlet_core::Proof;
+use gauntlet_faults::Journal;
+use gauntlet_faults::fault::FaultContext;
 use gauntlet_provider_embedded::Embedded;
+use gauntlet_recording::Proof;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::PostParams;
@@ -118,6 +118,6 @@ pub fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
     if holds { Ok(()) } else { Err(otherwise.into().into()) }
 }
 
-pub fn text(error: gauntlet_core::Error) -> Failed {
+pub fn text(error: gauntlet_findings::Error) -> Failed {
     error.to_string().into()
 }

@@ -1,13 +1,13 @@
 //! Traffic that is partitioned or degraded.
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::open_faults::heal_all;
-use gauntlet_chaos::paths::NoAnswerBefore;
-use gauntlet_chaos::traffic::{DisturbTraffic, NetworkPartition};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
-use gauntlet_core::Proof;
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::inject;
+use gauntlet_faults::open_faults::heal_all;
+use gauntlet_faults::paths::NoAnswerBefore;
+use gauntlet_faults::traffic::{DisturbTraffic, NetworkPartition};
+use gauntlet_recording::Proof;
 
 async fn all(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &[("a", ""), ("b", ""), ("client", "")]).await?;

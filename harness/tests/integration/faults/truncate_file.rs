@@ -1,15 +1,15 @@
 //! Damaged files on PVCs.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
-use gauntlet_chaos::fault::FaultContext;
-use gauntlet_chaos::inject;
-use gauntlet_chaos::open_faults::heal_all;
-use gauntlet_chaos::truncate::TruncateFile;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::pvcs::{MOUNT, Pvc};
 use gauntlet_cluster::{Access, agent_pod, ready};
-use gauntlet_core::dataset::damage::Damage;
+use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::inject;
+use gauntlet_faults::open_faults::heal_all;
+use gauntlet_faults::truncate::TruncateFile;
+use gauntlet_recording::dataset::damage::Damage;
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use serde_json::{Value, json};

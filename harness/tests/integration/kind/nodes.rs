@@ -2,11 +2,11 @@
 
 use super::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
-use gauntlet_chaos::Disturbance;
-use gauntlet_chaos::api_outage::ApiServerStopped;
-use gauntlet_chaos::outage::{NodesDown, Outage};
-use gauntlet_core::RunId;
 use gauntlet_engine::directory::RunRecord;
+use gauntlet_faults::Disturbance;
+use gauntlet_faults::api_outage::ApiServerStopped;
+use gauntlet_faults::outage::{NodesDown, Outage};
+use gauntlet_recording::RunId;
 
 fn clean_heals_node_faults_of_a_killed_run() {
     let cluster = Elsewhere::start();

@@ -1,9 +1,9 @@
 //! Tests `gauntlet clean` on kind clusters that exist in Docker but have no record in Gauntlet's state directory.
 
 use super::machine::{Machine, NOWHERE};
-use gauntlet_chaos::drain::NodeDrained;
-use gauntlet_core::RunId;
 use gauntlet_engine::directory::RunRecord;
+use gauntlet_faults::drain::NodeDrained;
+use gauntlet_recording::RunId;
 
 /// A cluster id that belongs to no run on this machine.
 const STRANGE: &str = "20260101-000000-abcd-1-1";

@@ -2,7 +2,7 @@
 //! check that should find it.
 
 use crate::support::Place;
-use gauntlet_core::event::{Event, Record};
+use gauntlet_recording::event::{Event, Record};
 use serde_json::json;
 
 /// Manifests of a shop without an autoscaler or a certificate. Its NetworkPolicy blocks port 9000, and the rate limit

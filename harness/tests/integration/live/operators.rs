@@ -3,7 +3,7 @@
 
 use crate::support::{Ended, Place, assert_says, in_harness};
 use gauntlet_cluster::host::{self, apt, programs};
-use gauntlet_programs::{Finder, releases};
+use gauntlet_machine::programs::{Finder, releases};
 use std::process::Command;
 use std::sync::LazyLock;
 

@@ -60,10 +60,37 @@ fn a_test_without_its_program_is_inconclusive_unless_the_contract_names_it() {
     assert_says(&ended, 3, &["--skip wanted", "only on Fridays", "exit code 127", "2 inconclusive, 1 skipped"]);
 }
 
+fn placeholders_stand_for_what_each_fault_can_hit() {
+    live_test::require_root();
+    let steps = "steps:
+  - faults: [{stop: $all}]
+  - faults: [{kill: {primary: $each}}]
+  - faults: [{crash-sidecar: {of: $all, container: proxy}}]
+  - faults: [{start-cron-job: $each}]
+  - faults: [{restart: $each}]
+  - faults: [{damage-files: {of: $all, named: dump.rdb}}]
+";
+    let place = Place::with_files(&[("app.yaml", include_str!("placeholders.yaml")), ("steps.yaml", steps)]);
+    let ended = place.gauntlet(&["run", "app.yaml", "--schedule", "steps.yaml", "--verbose"]);
+    let texts = [
+        ", db-0 gracefully",
+        "fault: kill and delete db-0",
+        "fault: crash the container proxy in the pod default/web-",
+        "fault: start the CronJob default/tidy",
+        "fault: restart web",
+        "fault: restart db",
+        "step 6 is not taken: no StatefulSet with PVCs has three or more members",
+    ];
+    assert_says(&ended, 0, &texts);
+    assert_eq!(ended.words().matches("] fault: ").count(), 6, "{}", ended.words());
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         each_example_passes_as_a_junit_case_of_its_own,
+        #[slow]
+        placeholders_stand_for_what_each_fault_can_hit,
         steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff,
         a_test_without_its_program_is_inconclusive_unless_the_contract_names_it,
     ]

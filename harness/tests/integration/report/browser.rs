@@ -5,7 +5,7 @@
 
 use super::chromium::{Browser, Loaded};
 use super::records;
-use gauntlet_core::event::Event;
+use gauntlet_recording::event::Event;
 use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -2,12 +2,13 @@
 //! find the differences, and it is neither slow nor wider than a phone screen.
 
 use super::chromium::{Browser, Loaded};
-use gauntlet_core::Outcome;
-use gauntlet_core::contract::network::{Expected, Protocol};
-use gauntlet_core::event::{Event, Record};
-use gauntlet_core::matrix::{Cell, CellFinding, ConnectionEnd, Effect, Matrix, PolicyEffect, ProbeResult};
-use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Observations, Seed, Verdict};
+use gauntlet_findings::Outcome;
+use gauntlet_model::connections::effect::{ConnectionEnd, Effect, PolicyEffect};
+use gauntlet_model::contract::network::{Expected, Protocol};
+use gauntlet_recording::event::{Event, Record};
+use gauntlet_recording::matrix::{Cell, CellFinding, Matrix, ProbeResult};
+use gauntlet_recording::scenario::ClusterNeed;
+use gauntlet_recording::{Observations, Seed, Verdict};
 use gauntlet_report::{RunModel, html};
 
 const SOURCES: usize = 40;

@@ -3,9 +3,10 @@
 
 use super::chromium::{Browser, Loaded};
 use super::records;
-use gauntlet_core::event::{Event, Record, Stage};
-use gauntlet_core::verdict::SkipReason;
-use gauntlet_core::{Finding, Observations, Outcome, Verdict};
+use gauntlet_findings::{Finding, Outcome};
+use gauntlet_recording::event::{Event, Record, Stage};
+use gauntlet_recording::verdict::SkipReason;
+use gauntlet_recording::{Observations, Verdict};
 use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 

@@ -2,15 +2,14 @@
 //! Each scenario that applies to the bundled system Cordum gets a realistic number of faults, checks and metrics, and a
 //! long wait.
 
-use gauntlet_core::check::CheckId;
-use gauntlet_core::event::{Event, Phase, Promised, Record, RunHeader, Stage};
-use gauntlet_core::finding::AsExpected;
-use gauntlet_core::verdict::{FaultId, FaultRecord, SkipReason};
-use gauntlet_core::{
-    Check, Control, ExitCode, Finding, Metric, Observations, Proof, RunId, Seed, Subject, Verdict, names,
-};
 use gauntlet_engine::system::OverlayNote;
 use gauntlet_engine::{Scenario, plan};
+use gauntlet_findings::finding::AsExpected;
+use gauntlet_findings::{ExitCode, Finding};
+use gauntlet_recording::check::CheckId;
+use gauntlet_recording::event::{Event, Phase, Promised, Record, RunHeader, Stage};
+use gauntlet_recording::verdict::{FaultId, FaultRecord, SkipReason};
+use gauntlet_recording::{Check, Control, Metric, Observations, Proof, RunId, Seed, Subject, Verdict, names};
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{RunModel, table};
 use gauntlet_scenarios::registry;

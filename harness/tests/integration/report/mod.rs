@@ -8,7 +8,7 @@ mod ci_log;
 mod python;
 mod readers;
 
-use gauntlet_core::event::{self, Record};
+use gauntlet_recording::event::{self, Record};
 
 /// The events of a recorded run that has failed.
 fn records() -> Vec<Record> {

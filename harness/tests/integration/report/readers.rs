@@ -4,7 +4,7 @@
 use super::python;
 use super::records;
 use crate::support::{Place, in_harness};
-use gauntlet_core::event::{Event, Record};
+use gauntlet_recording::event::{Event, Record};
 use gauntlet_report::{RunModel, audit, junit, promises};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -53,7 +53,7 @@ fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
 fn a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error() {
     let started: Vec<Record> = records().into_iter().take(2).collect();
     let error = Event::Error {
-        stage: gauntlet_core::event::Stage::Cluster,
+        stage: gauntlet_recording::event::Stage::Cluster,
         message: "not root".into(),
         hints: vec!["use sudo".into()],
     };
@@ -82,7 +82,7 @@ fn jenkins_accepts_the_files_of_lint_of_an_audit_and_of_a_command_without_a_resu
 
 /// Path of the published schema for the current event version.
 fn published() -> PathBuf {
-    in_harness(&format!("../reports/schema/events-{}.schema.json", gauntlet_core::event::SCHEMA))
+    in_harness(&format!("../reports/schema/events-{}.schema.json", gauntlet_recording::event::SCHEMA))
 }
 
 fn the_schema_names_every_kind_of_event() {

@@ -4,7 +4,7 @@
 mod names;
 
 use crate::support::{Place, copy_directory, in_harness};
-use gauntlet_core::event::{self, SCHEMA};
+use gauntlet_recording::event::{self, SCHEMA};
 use serde_json::{Value, json};
 
 /// The directories of the runs. Each has run `pod.kill` on the `app.yaml` beside them, and has passed.

@@ -4,18 +4,18 @@
 //! A line of the list is a finding with its values, a check, a kind of input, or a member of a serialised type.
 
 use crate::support::in_harness;
-use gauntlet_core::event::SCHEMA;
+use gauntlet_recording::event::SCHEMA;
 use regex::Regex;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::LazyLock;
 
 /// The crates whose types the other crates save as parts of their own.
-const SHARED_CRATES: [&str; 3] = ["core", "findings", "histories"];
+const SHARED_CRATES: [&str; 6] = ["checks", "findings", "histories", "manifests", "model", "recording"];
 
 /// The types that are a line of a file, with their crates. The inputs of checks are found by their declarations.
 const LINES: [(&str, &str); 4] =
-    [("core", "Record"), ("core", "SavedInput"), ("histories", "Entry"), ("report", "AuditShard")];
+    [("recording", "Record"), ("checks", "SavedInput"), ("histories", "Entry"), ("report", "AuditShard")];
 
 fn pattern(text: &str) -> Regex {
     Regex::new(text).unwrap()
@@ -140,7 +140,7 @@ fn names(sources: &[Source]) -> BTreeSet<String> {
         let checks = check.captures_iter(&source.code).filter(|_| source.code.contains("check_kinds! {"));
         names.extend(checks.map(|declared| format!("check {}", &declared[1])));
     }
-    names.extend(gauntlet_core::built_in_check::ALL.iter().map(|check| format!("built-in {}", check.id)));
+    names.extend(gauntlet_findings::built_in_check::ALL.iter().map(|check| format!("built-in {}", check.id)));
     let mut visited = BTreeSet::new();
     while let Some(found) = unvisited.pop() {
         if !visited.insert(std::ptr::from_ref(found).addr()) {
@@ -210,7 +210,7 @@ fn renaming_and_requiring_are_incompatible_and_adding_is_not() {
         struct Unsaved { note: String }
         findings! { pub Slow { us: u64 } = "slow" => "slow"; }
         check_kinds! { FAST = "fast", "it is fast"; }"#;
-    let of = |code: &str| names(&[Source::new("core", code)]);
+    let of = |code: &str| names(&[Source::new("recording", code)]);
     for (old, new, is_compatible) in [
         ("pub at: u64", "pub when: u64", false),
         ("pub at: u64", "pub at: String", false),

@@ -2,9 +2,9 @@
 
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::{Provider, host};
-use gauntlet_core::Error;
 use gauntlet_engine::Scenario;
 use gauntlet_engine::system::System;
+use gauntlet_findings::Error;
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use tokio::sync::{Mutex, OnceCell};
 

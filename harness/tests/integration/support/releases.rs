@@ -1,7 +1,7 @@
 //! Downloads programs that a run normally downloads itself, such as kubectl and Helm. Tests need this if they call such
 //! a program directly, or start a run that cannot download it.
 
-use gauntlet_programs::{Finder, Found, Kubernetes, Release, releases};
+use gauntlet_machine::programs::{Finder, Found, Kubernetes, Release, releases};
 use std::path::PathBuf;
 
 #[tokio::main(flavor = "current_thread")]

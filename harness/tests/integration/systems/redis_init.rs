@@ -1,7 +1,7 @@
 //! Tests the script of Cordum's Redis init Job against six real servers on loopback. The first cluster handshakes are
 //! dropped, and the cluster must still form.
 
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Tests the script that Cordum's init Job uses to choose Redis primaries and replicas on different nodes. A real run
 //! sees only one placement of pods on nodes, so this test tries all of them.
 
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use std::collections::BTreeSet;
 use std::process::Command;
 

@@ -4,8 +4,8 @@ use crate::support::machine;
 use gauntlet_cluster::chart::Settings;
 use gauntlet_cluster::overlay;
 use gauntlet_cluster::render::Renderer;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
+use gauntlet_model::contract::model::LoadRestrictor;
 use gauntlet_systems as systems;
 
 #[tokio::main(flavor = "current_thread")]

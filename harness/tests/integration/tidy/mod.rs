@@ -15,23 +15,36 @@ use std::path::{Path, PathBuf};
 use crate::support::root;
 
 /// The crates that have only data and pure functions.
-const PURE_CRATES: [&str; 9] = [
-    "harness/api-formats",
-    "harness/conformance",
-    "harness/core",
+const PURE_CRATES: [&str; 8] = [
+    "harness/checks",
+    "harness/embedded/api-formats",
     "harness/embedded/traffic",
     "harness/findings",
-    "harness/gitops",
     "harness/histories",
-    "harness/lint",
-    "harness/proposal",
+    "harness/manifests",
+    "harness/model",
+    "harness/recording",
 ];
 
-/// The crates that implement the scenarios, and the helper crates that only scenarios use.
-const SCENARIO_CRATES: [&str; 6] = ["stores", "clients", "backups", "experiments", "inspections", "scenarios"];
+/// The crates of the harness from the bottom up. Each may depend only on those before it.
+const LAYERS: [&str; 12] = [
+    "findings",
+    "histories",
+    "manifests",
+    "model",
+    "recording",
+    "checks",
+    "machine",
+    "cluster",
+    "faults",
+    "engine",
+    "stores",
+    "scenarios",
+];
 
+/// The sources of the scenarios, and of the stores that only they use.
 fn scenario_files() -> Vec<PathBuf> {
-    SCENARIO_CRATES.iter().flat_map(|name| rust_files(&root().join("harness").join(name).join("src"))).collect()
+    ["harness/stores/src", "harness/scenarios/src"].iter().flat_map(|path| rust_files(&root().join(path))).collect()
 }
 
 /// Names of our own crates that a manifest, or a part of it, depends on.
@@ -50,86 +63,35 @@ fn manifest(crate_directory: &str) -> String {
 }
 
 fn crates_depend_only_on_what_the_architecture_allows() {
-    let for_stores = [
-        "gauntlet-core",
-        "gauntlet-histories",
-        "gauntlet-lint",
-        "gauntlet-confinement",
-        "gauntlet-conformance",
-        "gauntlet-proposal",
-        "gauntlet-cluster",
-        "gauntlet-chaos",
-        "gauntlet-engine",
+    let up_to = |top: &str| -> Vec<String> {
+        let count = LAYERS.iter().position(|layer| *layer == top).unwrap() + 1;
+        LAYERS[..count].iter().map(|layer| format!("gauntlet-{layer}")).collect()
+    };
+    // The directory, the highest layer that it may use, and the further crates.
+    let layers = LAYERS.map(|layer| {
+        let further: &[&str] = match layer {
+            "manifests" => &["gauntlet-api-formats"],
+            "machine" => &["embedded-sandbox", "embedded-transfer"],
+            "cluster" => &["embedded-processes", "embedded-traffic", "embedded-transfer"],
+            _ => &[],
+        };
+        (format!("harness/{layer}"), up_to(layer), further)
+    });
+    let others: [(&str, &str, &[&str]); 6] = [
+        ("report", "checks", &[]),
+        ("systems", "machine", &[]),
+        ("agent", "recording", &["embedded-processes", "embedded-traffic", "embedded-transfer"]),
+        ("cluster/providers/embedded", "cluster", &["gauntlet-embedded"]),
+        ("cluster/providers/kind", "cluster", &["gauntlet-embedded"]),
+        ("cluster/providers/kubeconfig", "cluster", &[]),
     ];
-    let for_clients = [&for_stores[..], &["gauntlet-stores"]].concat();
-    let with_clients = [&for_clients[..], &["gauntlet-clients"]].concat();
-    let for_experiments = [&with_clients[..], &["gauntlet-backups", "gauntlet-inspections"]].concat();
-    let for_scenarios = [&for_experiments[..], &["gauntlet-experiments"]].concat();
-    let allowed: BTreeMap<&str, &[&str]> = BTreeMap::from([
+    let others = others.map(|(directory, top, further)| (format!("harness/{directory}"), up_to(top), further));
+    let apart: [(&str, &[&str]); 10] = [
         // `embedded/traffic` defines network faults as plain data, so that all providers can share them.
-        ("harness/embedded/traffic", &["gauntlet-api-formats"][..]),
+        ("harness/embedded/traffic", &["gauntlet-api-formats"]),
         ("harness/embedded/processes", &[]),
-        ("harness/api-formats", &[]),
-        ("harness/findings", &[]),
-        ("harness/histories", &["gauntlet-findings"]),
-        ("harness/core", &["gauntlet-api-formats", "gauntlet-findings", "gauntlet-histories"]),
-        ("harness/gitops", &["gauntlet-core"]),
-        ("harness/lint", &["gauntlet-core"]),
-        ("harness/conformance", &["gauntlet-core", "gauntlet-lint"]),
-        ("harness/proposal", &["gauntlet-core", "gauntlet-lint"]),
-        ("harness/report", &["gauntlet-core", "gauntlet-histories", "gauntlet-lint"]),
-        ("harness/systems", &["gauntlet-confinement", "gauntlet-core"]),
+        ("harness/embedded/api-formats", &[]),
         ("harness/embedded/sandbox", &[]),
-        ("harness/confinement", &["embedded-sandbox", "gauntlet-core", "gauntlet-programs"]),
-        ("harness/programs", &["embedded-transfer", "gauntlet-core"]),
-        (
-            "harness/cluster",
-            &[
-                "embedded-transfer",
-                "gauntlet-confinement",
-                "gauntlet-core",
-                "gauntlet-histories",
-                "gauntlet-programs",
-                "embedded-processes",
-                "embedded-traffic",
-            ],
-        ),
-        ("harness/providers/kind", &["gauntlet-core", "gauntlet-cluster", "gauntlet-embedded"]),
-        ("harness/providers/kubeconfig", &["gauntlet-core", "gauntlet-cluster"]),
-        (
-            "harness/providers/embedded",
-            &[
-                "gauntlet-confinement",
-                "gauntlet-core",
-                "gauntlet-histories",
-                "gauntlet-cluster",
-                "gauntlet-embedded",
-                "gauntlet-programs",
-            ],
-        ),
-        ("harness/chaos", &["gauntlet-core", "gauntlet-cluster"]),
-        (
-            "harness/engine",
-            &[
-                "gauntlet-core",
-                "gauntlet-histories",
-                "gauntlet-confinement",
-                "gauntlet-conformance",
-                "gauntlet-proposal",
-                "gauntlet-cluster",
-                "gauntlet-chaos",
-            ],
-        ),
-        (
-            "harness/agent",
-            &["gauntlet-core", "gauntlet-histories", "embedded-processes", "embedded-traffic", "embedded-transfer"],
-        ),
-        ("harness/stores", &for_stores),
-        ("harness/clients", &for_clients),
-        ("harness/backups", &with_clients),
-        ("harness/inspections", &with_clients),
-        ("harness/experiments", &for_experiments),
-        ("harness/scenarios", &for_scenarios),
         (
             "scenarios/stubs",
             &["gauntlet-agent", "cordum-stubs", "gorax-stubs", "kosmos-stubs", "nexus-stubs", "volundr-stubs"],
@@ -139,18 +101,22 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("scenarios/systems/kosmos/stubs", &["gauntlet-agent"]),
         ("scenarios/systems/nexus/stubs", &["gauntlet-agent"]),
         ("scenarios/systems/volundr/stubs", &["gauntlet-agent"]),
-    ]);
-    for (directory, allowed) in allowed {
-        let manifest = manifest(directory);
+    ];
+    let apart = apart.map(|(directory, further)| (directory.to_owned(), vec![], further));
+    for (directory, below, further) in layers.into_iter().chain(others).chain(apart) {
+        let is_allowed = |name: &String| below.contains(name) || further.contains(&name.as_str());
+        let manifest = manifest(&directory);
         let (building, testing) = manifest.split_once("[dev-dependencies]").unwrap_or((&manifest, ""));
         for dependency in own_dependencies(building) {
-            assert!(allowed.contains(&dependency.as_str()), "{directory} must not depend on {dependency}");
+            assert!(is_allowed(&dependency), "{directory} must not depend on {dependency}");
         }
-        // Unit tests may read the bundled systems.
+        // Unit tests may read the bundled systems, and what the agent has recorded.
         for dependency in own_dependencies(testing) {
-            let for_tests = ["gauntlet-core", "gauntlet-histories", "gauntlet-systems"];
-            let is_allowed = allowed.contains(&dependency.as_str()) || for_tests.contains(&dependency.as_str());
-            assert!(is_allowed, "{directory} must not depend on {dependency} in its tests");
+            let is_for_tests = dependency == "gauntlet-systems" || up_to("checks").contains(&dependency);
+            assert!(
+                is_allowed(&dependency) || is_for_tests,
+                "{directory} must not depend on {dependency} in its tests"
+            );
         }
     }
 }
@@ -176,9 +142,9 @@ fn the_embedded_kubernetes_knows_nothing_of_the_harness() {
         parts.chain([embedded.clone()]).map(|directory| directory.join("Cargo.toml")).filter(|path| path.is_file());
     for path in manifests {
         let text = std::fs::read_to_string(&path).unwrap();
-        // The embedded cluster's tests may use `gauntlet-programs`, because they need the Kubernetes binaries.
+        // The embedded cluster's tests may use `gauntlet-machine`, because they need the Kubernetes binaries.
         let (building, testing) = text.split_once("[dev-dependencies]").unwrap_or((&text, ""));
-        let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-programs");
+        let of_tests = own_dependencies(testing).into_iter().filter(|name| name != "gauntlet-machine");
         for dependency in own_dependencies(building).into_iter().chain(of_tests) {
             let is_embedded = dependency.starts_with("embedded-") || dependency == "gauntlet-embedded";
             assert!(
@@ -236,9 +202,13 @@ fn harness_and_scenarios_name_no_system() {
 
 fn only_the_modules_that_escape_control_characters_print() {
     const PRINTING: [&str; 1] = ["report/src/terminal/mod.rs"];
-    let crates = ["harness", "harness/chaos", "harness/cluster", "harness/engine", "harness/report"];
-    let providers = ["harness/providers/embedded", "harness/providers/kind", "harness/providers/kubeconfig"];
-    let directories = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/programs"]);
+    let crates = ["harness", "harness/faults", "harness/cluster", "harness/engine", "harness/report"];
+    let providers = [
+        "harness/cluster/providers/embedded",
+        "harness/cluster/providers/kind",
+        "harness/cluster/providers/kubeconfig",
+    ];
+    let directories = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/machine"]);
     for file in
         directories.flat_map(|directory| rust_files(&root().join(directory).join("src"))).chain(scenario_files())
     {
@@ -254,8 +224,8 @@ fn scenarios_leave_injecting_and_healing_to_the_engine() {
     let files = scenario_files();
     assert!(!files.is_empty());
     let interpreter =
-        ["experiment", "schedule"].map(|directory| root().join("harness/experiments/src").join(directory));
-    let procedures = ["backups", "scenarios/src/network"].map(|directory| root().join("harness").join(directory));
+        ["experiment", "schedule"].map(|directory| root().join("harness/scenarios/src/experiments").join(directory));
+    let procedures = ["backups", "network"].map(|directory| root().join("harness/scenarios/src").join(directory));
     for file in files.into_iter().filter(|file| !interpreter.iter().any(|directory| file.starts_with(directory))) {
         let text = std::fs::read_to_string(&file).unwrap();
         for call in ["inject(", "heal(", "heal_all(", "_unproven("] {

@@ -1,7 +1,7 @@
 //! Checks that the nightly workflow covers every bundled system and every overlay.
 
 use super::root;
-use gauntlet_core::yaml;
+use gauntlet_manifests::yaml;
 use serde_json::{Value, json};
 
 /// Overlays that copy their deployment guide exactly, including its mistakes, and so are expected to fail.

@@ -3,8 +3,8 @@
 //!
 //! `GAUNTLET_BLESS=1 cargo test --workspace --test integration tidy::` writes it anew.
 
-use gauntlet_core::Info;
-use gauntlet_core::scenario::ClusterNeed;
+use gauntlet_recording::Info;
+use gauntlet_recording::scenario::ClusterNeed;
 
 use crate::support::{assert_published, markdown_files, root};
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
-use gauntlet_core::contract::request::{Request, Values};
 use gauntlet_histories::checkers::shared::{Unsettled, unsettled};
 use gauntlet_histories::history::{Attempt, Dump, History, Observation, Operation, OperationGroup, Outcome, Reply};
+use gauntlet_model::contract::request::{Request, Values};
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 

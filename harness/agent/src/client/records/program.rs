@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use gauntlet_core::duration::HumanDuration;
+use gauntlet_findings::duration::HumanDuration;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! Generates the values and ids of records, and finds a record in a response. Does no I/O.
 
-use gauntlet_core::contract::request::{Part, Request, Response, Values};
+use gauntlet_model::contract::request::{Part, Request, Response, Values};
 use uuid::Uuid;
 
 use crate::client::api;

@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 
 use anyhow::Result;
 use futures::future::try_join_all;
-use gauntlet_core::contract::request::{Request, Values};
 use gauntlet_histories::history::{Operation, OperationGroup, Reply, Step};
+use gauntlet_model::contract::request::{Request, Values};
 use tokio::time::sleep;
 
 use super::record::{Record, any_of};

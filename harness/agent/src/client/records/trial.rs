@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use gauntlet_core::contract::request::Request;
+use gauntlet_model::contract::request::Request;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 

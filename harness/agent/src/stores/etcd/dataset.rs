@@ -1,10 +1,10 @@
 //! The test dataset for etcd: keys written once or several times, and some that are deleted again.
 
-use gauntlet_core::dataset::Snapshot;
+use gauntlet_recording::dataset::Snapshot;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::dataset::revisions::{OWN, RevisedKey, RevisionsDump};
+use gauntlet_recording::dataset::revisions::{OWN, RevisedKey, RevisionsDump};
 use tokio_util::sync::CancellationToken;
 
 use crate::dataset::bytes::{self, Summary};

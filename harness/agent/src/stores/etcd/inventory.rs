@@ -2,8 +2,8 @@
 //! lease count as expiring.
 
 use anyhow::Result;
-use gauntlet_core::inventory::key_space::{self, KeySpaces, is_of_gauntlet};
-use gauntlet_core::inventory::{Inventory, Kind};
+use gauntlet_recording::inventory::key_space::{self, KeySpaces, is_of_gauntlet};
+use gauntlet_recording::inventory::{Inventory, Kind};
 
 use super::dataset::connect;
 use super::link::{EVERYTHING, EtcdLink, Name, prefix_end};

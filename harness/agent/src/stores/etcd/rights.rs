@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 
 use super::link::EtcdLink;
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::tables::{OWN, Relation, TablesDump};
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::dataset::tables::{OWN, Relation, TablesDump};
 use mysql_async::Error;
 use mysql_async::prelude::Queryable;
 

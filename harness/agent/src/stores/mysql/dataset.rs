@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::tables::{Contents, OWN, Relation, TablesDump};
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::dataset::tables::{Contents, OWN, Relation, TablesDump};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Row, Value};
 use tokio_util::sync::CancellationToken;

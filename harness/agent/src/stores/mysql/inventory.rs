@@ -1,8 +1,8 @@
 //! The inventory of a MySQL or MariaDB server: the tables and sequences of each database.
 
 use anyhow::{Context, Result};
-use gauntlet_core::inventory::row_sample::{RowSample, SAMPLED_ROWS};
-use gauntlet_core::inventory::{Inventory, Item, Kind, Retention};
+use gauntlet_recording::inventory::row_sample::{RowSample, SAMPLED_ROWS};
+use gauntlet_recording::inventory::{Inventory, Item, Kind, Retention};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::credentials::{Credentials, Tls};
+use gauntlet_model::credentials::{Credentials, Tls};
 use mysql_async::{ClientIdentity, Conn, Opts, OptsBuilder, SslOpts};
 use tokio::time::timeout;
 

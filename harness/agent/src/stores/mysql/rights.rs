@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use mysql_async::Error;
 use mysql_async::prelude::Queryable;
 

@@ -4,8 +4,8 @@ use anyhow::{Context, Result};
 use async_nats::jetstream;
 use async_nats::jetstream::stream::{Config, RetentionPolicy, StorageType, Stream};
 use futures::TryStreamExt;
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::streams::{OWN, StreamsDump};
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::dataset::streams::{OWN, StreamsDump};
 
 use super::dataset::{CONSUMER, connect, fill_stream};
 use super::dump;

@@ -4,8 +4,8 @@ use anyhow::{Context, Result};
 use async_nats::jetstream::ErrorCode;
 use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
 use futures::{StreamExt, TryStreamExt, stream};
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::streams::{self, Consumer, Message, StreamsDump};
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::dataset::streams::{self, Consumer, Message, StreamsDump};
 
 use super::dataset::{CONSUMER, HEADER, connect, is_missing};
 use crate::dataset::bytes::Summary;

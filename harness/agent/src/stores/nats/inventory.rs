@@ -5,7 +5,7 @@ use async_nats::jetstream;
 use async_nats::jetstream::stream::{Info, RetentionPolicy};
 use futures::TryStreamExt;
 use futures::future::join_all;
-use gauntlet_core::inventory::{Inventory, Item, Kind, Retention};
+use gauntlet_recording::inventory::{Inventory, Item, Kind, Retention};
 
 use super::dataset::{CONSUMER, connect};
 

@@ -9,7 +9,7 @@ use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType, Stream};
 use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
-use gauntlet_core::credentials::{Credentials, is_nkey_seed};
+use gauntlet_model::credentials::{Credentials, is_nkey_seed};
 use parking_lot::Mutex;
 
 use crate::settings::env;

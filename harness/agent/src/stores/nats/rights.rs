@@ -7,7 +7,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use async_nats::{Client, ConnectError, ConnectErrorKind, RequestErrorKind};
 use async_trait::async_trait;
 use futures::StreamExt;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 

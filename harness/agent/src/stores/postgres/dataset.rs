@@ -1,12 +1,12 @@
 //! The test dataset for PostgreSQL: rows of many types in two schemas, with keys, references and sequences.
 
-use gauntlet_core::words::seconds;
-use gauntlet_core::{Finding, findings};
+use gauntlet_findings::words::seconds;
+use gauntlet_findings::{Finding, findings};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_core::dataset::tables::{OWN, RecoveryMoment};
-use gauntlet_core::duration::micros;
+use gauntlet_findings::duration::micros;
+use gauntlet_recording::dataset::tables::{OWN, RecoveryMoment};
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;

@@ -1,10 +1,10 @@
 //! Reads a PostgreSQL database as digests. The server computes the digests, so no rows are sent to the agent.
 
-use gauntlet_core::dataset::Snapshot;
+use gauntlet_recording::dataset::Snapshot;
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail};
-use gauntlet_core::dataset::tables::{Contents, OWN, Relation, TablesDump};
+use gauntlet_recording::dataset::tables::{Contents, OWN, Relation, TablesDump};
 use tokio_postgres::Client;
 
 use super::dataset::{connect, rows};

@@ -1,8 +1,8 @@
 //! The inventory of a PostgreSQL server: the tables, sequences and large objects of each database.
 
 use anyhow::{Context, Result};
-use gauntlet_core::inventory::row_sample::{RowSample, SAMPLED_ROWS};
-use gauntlet_core::inventory::{Inventory, Item, Kind, Retention};
+use gauntlet_recording::inventory::row_sample::{RowSample, SAMPLED_ROWS};
+use gauntlet_recording::inventory::{Inventory, Item, Kind, Retention};
 use tokio_postgres::{Client, SimpleQueryRow};
 
 use super::contents::databases;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use tokio_postgres::Config;
 use tokio_postgres::error::SqlState;
 

@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 
 use anyhow::Context as _;
 use futures::future::BoxFuture;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::Socket;

@@ -1,11 +1,11 @@
 //! Reads keys back from the owners of their slots, as digests.
 
-use gauntlet_core::dataset::Snapshot;
+use gauntlet_recording::dataset::Snapshot;
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::dataset::keys::{Key, KeysDump};
 use gauntlet_histories::history::SLOTS;
+use gauntlet_recording::dataset::keys::{Key, KeysDump};
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, FromRedisValue, Value};
 

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, HashMap};
 
 use anyhow::{Context, Result, ensure};
-use gauntlet_core::inventory::key_space::{KeySpaces, is_of_gauntlet};
-use gauntlet_core::inventory::{Inventory, Kind, Retention};
 use gauntlet_histories::history::SLOTS;
+use gauntlet_recording::inventory::key_space::{KeySpaces, is_of_gauntlet};
+use gauntlet_recording::inventory::{Inventory, Kind, Retention};
 use redis::aio::MultiplexedConnection;
 use redis::{FromRedisValue, Value};
 

@@ -19,7 +19,7 @@ use crate::output;
 use crate::stores::credentials::prefixed;
 use anyhow::Result;
 use clap::Subcommand;
-use gauntlet_core::dataset::keys::OWN;
+use gauntlet_recording::dataset::keys::OWN;
 use std::time::Duration;
 
 pub(super) use client::RedisClient as Client;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Result, anyhow};
 use async_trait::async_trait;
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use redis::aio::MultiplexedConnection;
 use redis::{ErrorKind, RedisError};
 

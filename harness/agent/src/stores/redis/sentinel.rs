@@ -2,7 +2,7 @@
 
 use super::link::{RedisSettings, Secret, Timeouts};
 use anyhow::{Context, Result, bail};
-use gauntlet_core::credentials::Credentials;
+use gauntlet_model::credentials::Credentials;
 use std::collections::HashMap;
 
 /// What one Sentinel reports about the primary that it watches.

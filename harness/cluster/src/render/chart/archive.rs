@@ -3,11 +3,11 @@
 use super::{Remote, Settings, is_remote, metadata, only_file, output};
 use crate::render::NotRendered;
 use futures::future::BoxFuture;
-use gauntlet_confinement::grants::readable_trees;
-use gauntlet_confinement::{Confined, bytes_of, denied_in, entries, resolve, text_of};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::list;
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::grants::readable_trees;
+use gauntlet_machine::confinement::{Confined, bytes_of, denied_in, entries, resolve, text_of};
+use gauntlet_manifests::{list, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::ffi::OsString;

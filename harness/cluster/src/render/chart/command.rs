@@ -10,9 +10,9 @@ use super::{Apply, Package, hooks, message, post_renderers};
 use crate::access::{Access, RUN_LABEL, without_long_values};
 use crate::api_proxy::{NOT_FORWARDED, Proxy};
 use crate::{apply, render};
-use gauntlet_confinement::{Confined, TEXT_MIB};
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::{Confined, TEXT_MIB};
 use serde_json::{Value, json};
 use std::process::Stdio;
 use std::time::Duration;
@@ -86,7 +86,7 @@ impl Helm<'_> {
 
     async fn execute(&self) -> Result<Ended, Error> {
         let proxy = Proxy::bind(self.access, self.run, None).await?;
-        let program = gauntlet_programs::find("helm").unwrap_or_default();
+        let program = gauntlet_machine::programs::find("helm").unwrap_or_default();
         let shell = proxy.admit(Confined::new("sh")?.executing([program.clone()]).with_downloads())?;
         let mut command = shell.command()?;
         command.args(["-c", WITH_PIPES]).arg(program);

@@ -5,9 +5,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use docker_credential::DockerCredential;
-use gauntlet_confinement::{Confined, downloads};
-use gauntlet_core::manifests::list;
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_machine::confinement::{Confined, downloads};
+use gauntlet_manifests::{list, yaml};
 use serde_json::{Value, json};
 use std::fs::File;
 use std::path::PathBuf;

@@ -5,8 +5,8 @@
 use super::capabilities::parts;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use gauntlet_core::manifests::built_in_kinds;
-use gauntlet_programs::Kubernetes;
+use gauntlet_machine::programs::Kubernetes;
+use gauntlet_manifests::built_in_kinds;
 use http::{Request, Response, StatusCode, header};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;

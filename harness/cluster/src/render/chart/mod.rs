@@ -22,11 +22,11 @@ pub(super) use remote::Remote;
 pub use remote::is_remote;
 
 use crate::render::{self, NotRendered, Rendered, Renderer};
-use gauntlet_confinement::{Confined, Exceeded, TEXT_MIB, text_of};
-use gauntlet_core::error::WithContext;
-use gauntlet_core::manifests::Manifest;
-use gauntlet_core::manifests::namespace::with_default_namespace;
-use gauntlet_core::{Error, yaml};
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::{Confined, Exceeded, TEXT_MIB, text_of};
+use gauntlet_manifests::namespace::with_default_namespace;
+use gauntlet_manifests::{Manifest, yaml};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::OsString;
@@ -285,7 +285,7 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
 /// Helm's error without the values that it quotes, as it does for a value that the chart's schema refuses.
 fn without_values(error: Error, files: &[String], settings: &Settings) -> Error {
     let files: Vec<Value> = files.iter().filter_map(|text| yaml::parse("values", text).ok()).collect();
-    let redactor = gauntlet_core::Redactor::default();
+    let redactor = gauntlet_recording::Redactor::default();
     redactor.learn_chart(&files, settings.set.iter().chain(&settings.set_string));
     Error { message: redactor.values(&error.message), ..error }
 }
@@ -320,7 +320,7 @@ async fn release_name(chart: &Path, archive: &[u8], settings: &Settings) -> Resu
 /// temporary copy.
 fn values_in(file: &Path) -> Result<String, Error> {
     let name = file.display().to_string();
-    let text = gauntlet_confinement::text(&name, gauntlet_confinement::open(file)?)?;
+    let text = gauntlet_machine::confinement::text(&name, gauntlet_machine::confinement::open(file)?)?;
     yaml::parse_all(&name, &text).map_err(|problem| Error::input(problem.to_string()))?;
     Ok(text)
 }

@@ -3,10 +3,10 @@
 
 use super::{Document, hooks};
 use crate::render::{self, KUSTOMIZATIONS};
-use gauntlet_confinement::grants::Scratch;
-use gauntlet_core::Error;
-use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::grants::Scratch;
+use gauntlet_model::contract::model::LoadRestrictor;
 use serde_json::{Value, json};
 
 /// Applies the kustomizations to the objects, one after the other. The kustomizations list no `resources` themselves.

@@ -4,9 +4,9 @@
 use super::credentials::{self, url_of};
 use super::{CHART, only_file, output};
 use crate::render::{NotRendered, downloads};
-use gauntlet_confinement::Confined;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::Confined;
 use serde_json::json;
 use std::ffi::OsString;
 use std::path::Path;

@@ -4,9 +4,9 @@
 use super::mirror::Mirror;
 use super::references::{ChartEntry, References};
 use super::{NotRendered, chart, downloads, find_helm};
-use gauntlet_confinement::Confined;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
+use gauntlet_machine::confinement::Confined;
 use std::ffi::OsString;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -31,13 +31,13 @@ pub(super) async fn run(
     let script = kustomize.home().join("helm");
     fs::write(&script, include_str!("helm.sh")).with_context(doing)?;
     fs::set_permissions(&script, fs::Permissions::from_mode(0o700)).with_context(doing)?;
-    let helm = gauntlet_programs::find("helm").unwrap_or_default();
+    let helm = gauntlet_machine::programs::find("helm").unwrap_or_default();
     let kustomize = kustomize
         .writing(mirror.root())
         .executing([script.clone(), helm.clone()])
         .with_variable("GAUNTLET_HELM", helm)
         .with_variable("GAUNTLET_API_VERSIONS", chart::Discovery::new(None, api_versions).apis.join(","));
-    let copy = mirror.path(&gauntlet_confinement::resolve(overlay)?);
+    let copy = mirror.path(&gauntlet_machine::confinement::resolve(overlay)?);
     let options = [verb, restrictor, "--enable-helm", "--helm-command"].map(OsString::from);
     let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await.map_err(failed)?;
     let output = ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })?;

@@ -152,7 +152,10 @@ mod tests {
     #[test]
     fn a_pod_that_names_its_node_needs_one_term_of_its_affinity() {
         let node = json!({"metadata": {"name": "a", "labels": {"disk": "ssd", "cores": "8"}}});
-        let term = |list: &str, key: &str, operator: &str, value: &str| json!({list: [{"key": key, "operator": operator, "values": [value]}]});
+        let term = |list: &str, key: &str, operator: &str, value: &str| {
+            let expression = json!({"key": key, "operator": operator, "values": [value]});
+            json!({list: [expression]})
+        };
         let on_label = |key, operator, value| term("matchExpressions", key, operator, value);
         for (terms, fits) in [
             (vec![on_label("disk", "In", "hdd")], false),

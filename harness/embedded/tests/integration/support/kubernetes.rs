@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use gauntlet_embedded::Programs;
-use gauntlet_programs::{Finder, Kubernetes, releases};
+use gauntlet_machine::programs::{Finder, Kubernetes, releases};
 
 pub fn programs() -> Programs {
     // On a thread of its own, since the caller may be inside a runtime.

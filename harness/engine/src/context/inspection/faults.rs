@@ -3,8 +3,8 @@
 use super::InspectionContext;
 use super::intervals::Intervals;
 use crate::bus::now_us;
-use gauntlet_chaos::Disturbance;
-use gauntlet_core::interval::FaultInterval;
+use gauntlet_faults::Disturbance;
+use gauntlet_recording::interval::FaultInterval;
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

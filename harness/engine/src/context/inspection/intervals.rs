@@ -1,12 +1,12 @@
 //! Records faults as time intervals. Each fault declares which pods it targets. Graceful shutdowns and the recovery of
 //! each workload are observed on the cluster.
 
-use gauntlet_chaos::Disturbance;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::interval::{FaultInterval, Impact, Target, workload_key};
+use gauntlet_faults::Disturbance;
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_recording::interval::{FaultInterval, Impact, Target, workload_key};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -217,10 +217,10 @@ impl Intervals {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_chaos::Fault;
-    use gauntlet_chaos::crash::CrashContainer;
-    use gauntlet_chaos::drain::Drain;
-    use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart};
+    use gauntlet_faults::Fault;
+    use gauntlet_faults::crash::CrashContainer;
+    use gauntlet_faults::drain::Drain;
+    use gauntlet_faults::replace::{KillPods, PodId, RollingRestart};
     use serde_json::json;
     use std::sync::Arc;
 

@@ -4,14 +4,15 @@ use super::InspectionContext;
 use crate::bus::now_us;
 use crate::evidence::marked;
 use crate::histories::ClientHistories;
+use gauntlet_checks::disruption::{SteadyState, UnmetCondition};
+use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::unmet_conditions;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::disruption::{SteadyState, UnmetCondition};
-use gauntlet_core::checks::kinds::STEADY_STATE;
-use gauntlet_core::duration::micros;
-use gauntlet_core::{Check, Error};
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::micros;
+use gauntlet_recording::Check;
 use std::time::Duration;
 
 impl InspectionContext {

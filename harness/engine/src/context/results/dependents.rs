@@ -4,9 +4,10 @@
 use super::ResultContext;
 use crate::evidence::has_defect;
 use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_core::connections::Peer;
-use gauntlet_core::{CheckResult, Finding, Outcome, Subject};
-use gauntlet_proposal::{Dependents, OperatorAbsent};
+use gauntlet_findings::{Finding, Outcome};
+use gauntlet_model::connections::Peer;
+use gauntlet_model::proposal::{Dependents, OperatorAbsent};
+use gauntlet_recording::{CheckResult, Subject};
 use kube::ResourceExt;
 
 impl ResultContext {

@@ -1,6 +1,6 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Does no I/O.
 
-use gauntlet_core::status::{self, Group, Health, Position, Role};
+use gauntlet_recording::status::{self, Group, Health, Position, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 

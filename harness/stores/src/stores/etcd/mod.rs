@@ -14,21 +14,20 @@ mod survey;
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use crate::driver::Driver;
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::{Agent, TestData};
-use crate::driver::tolerance;
+use crate::driver::{Driver, tolerance};
 use answers::EtcdStatus;
 use async_trait::async_trait;
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::Tolerance;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::Tolerance;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 
 /// `etcdctl` commands that report on all members.
 const STATUS: &[StatusQuery] = &[
@@ -43,7 +42,7 @@ impl Driver for Etcd {
         "etcd"
     }
 
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
         needs(server)
     }
 

@@ -2,9 +2,9 @@
 
 use super::recognition::SIGNS;
 use crate::driver::stated::{Stated, port, usual_directory};
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::workload::container_ports;
-use gauntlet_lint::{Needs, Siblings};
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::workload::container_ports;
+use gauntlet_model::lint::{Needs, Siblings};
 
 pub fn needs(server: &Container<'_>) -> Option<Needs> {
     SIGNS.served_port(server)?;

@@ -1,8 +1,8 @@
 //! Recognises etcd in manifests.
 
 use crate::driver::recognition::{ServerSignature, voting};
-use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::candidate::Candidate;
 
 pub(super) const SIGNS: ServerSignature =
     ServerSignature { programs: &["etcd"], names: &["etcd"], probes: &["etcdctl"], port: 2379 };

@@ -5,11 +5,11 @@ use super::answers::EtcdStatus;
 use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated};
 use crate::driver::tolerance;
 use async_trait::async_trait;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::findings;
-use gauntlet_core::status::{Quorum, Settings, Status};
-use gauntlet_core::words::plural;
+use gauntlet_findings::findings;
+use gauntlet_findings::words::plural;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Quorum, Settings, Status};
 use std::time::Duration;
 
 findings! {

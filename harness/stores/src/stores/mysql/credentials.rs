@@ -2,8 +2,8 @@
 
 use super::{Mysql, recognition};
 use crate::driver::credentials::CredentialRules;
-use gauntlet_core::credentials::Credentials;
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::credentials::Credentials;
 
 impl CredentialRules for Mysql {
     fn names(&self) -> &'static [&'static str] {

@@ -9,20 +9,18 @@ mod survey;
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use crate::driver::Driver;
 use crate::driver::client::{ClientSpec, Connection};
 use crate::driver::credentials::CredentialRules;
 use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::tolerance;
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::Tolerance;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::store::StatusQuery;
-use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::manifests::container::Container;
+use crate::driver::{Driver, tolerance};
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::Tolerance;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::check::Validation;
+use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -43,7 +41,7 @@ impl Driver for Mysql {
         "mysql"
     }
 
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
         needs(server)
     }
 

@@ -2,8 +2,8 @@
 
 use super::recognition::SIGNS;
 use crate::driver::stated::{Stated, usual_directory};
-use gauntlet_core::manifests::container::Container;
-use gauntlet_lint::{Needs, Siblings};
+use gauntlet_manifests::container::Container;
+use gauntlet_model::lint::{Needs, Siblings};
 
 /// The port on which the members of a Galera cluster replicate.
 const GALERA: u16 = 4567;

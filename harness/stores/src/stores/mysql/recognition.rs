@@ -1,8 +1,8 @@
 //! Recognises MySQL and MariaDB in manifests, and finds their credentials.
 
 use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
-use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::{ConfigValue, Container};
+use gauntlet_manifests::container::{ConfigValue, Container};
+use gauntlet_model::contract::candidate::Candidate;
 use serde_json::json;
 
 pub(super) const SIGNS: ServerSignature = ServerSignature {

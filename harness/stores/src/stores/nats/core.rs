@@ -8,11 +8,11 @@ use crate::driver::restore::Restores;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, tolerance};
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Tolerance};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::{Failover, Persistence, Replicas, Tolerance};
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::{Store, StoreKind};
 use serde_json::json;
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ impl Driver for CoreNats {
         "nats"
     }
 
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
         super::needs(server)
     }
 

@@ -1,7 +1,7 @@
 //! The credentials of NATS: users, tokens, nkeys and credentials files.
 
 use crate::driver::credentials::CredentialRules;
-use gauntlet_core::credentials::{Candidates, Credentials, is_nkey_seed};
+use gauntlet_model::credentials::{Candidates, Credentials, is_nkey_seed};
 
 pub struct Rules;
 

@@ -1,7 +1,6 @@
 //! The driver of JetStream.
 
 use super::{DEFAULT_SYNC_INTERVAL, JetStream};
-use crate::driver::Driver;
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
 use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::{LOST_QUORUM, Replicated};
@@ -9,13 +8,13 @@ use crate::driver::restore::Restores;
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::tolerance;
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::container::Container;
+use crate::driver::{Driver, tolerance};
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::{DurableConsumer, Tolerance};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use serde_json::json;
 use std::time::Duration;
 
@@ -46,7 +45,7 @@ impl Driver for JetStream {
         "nats"
     }
 
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
         super::needs(server)
     }
 

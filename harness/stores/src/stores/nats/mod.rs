@@ -18,7 +18,7 @@ mod test_data;
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use gauntlet_core::certificate_names::NameNotCovered;
+use gauntlet_recording::certificate_names::NameNotCovered;
 use serde::Deserialize;
 
 /// How often JetStream syncs to disk without a `sync_interval`.

@@ -2,9 +2,9 @@
 
 use super::recognition::SIGNS;
 use crate::driver::stated::{Stated, port};
-use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_lint::{Needs, Siblings};
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::lint::{Needs, Siblings};
 use std::time::Duration;
 
 /// Matches the value of `port` or `listen` in the `cluster` block. Nested blocks, such as `tls`, may come before that

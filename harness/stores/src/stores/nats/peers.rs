@@ -1,8 +1,8 @@
 //! Parses the JetStream client's report on the servers, and on each stream and consumer as seen by its leader. Does no
 //! I/O.
 
-use gauntlet_core::certificate_names::NameNotCovered;
-use gauntlet_core::status::{Group, Health, Holds, Member, Role};
+use gauntlet_recording::certificate_names::NameNotCovered;
+use gauntlet_recording::status::{Group, Health, Holds, Member, Role};
 use serde::Deserialize;
 
 /// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight;

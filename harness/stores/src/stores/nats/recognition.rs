@@ -2,9 +2,9 @@
 
 use super::DEFAULT_SYNC_INTERVAL;
 use crate::driver::recognition::{ServerSignature, voting};
-use gauntlet_core::contract::candidate::Candidate;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::settings::Settings;
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::settings::Settings;
+use gauntlet_model::contract::candidate::Candidate;
 use serde_json::json;
 
 pub(super) const SIGNS: ServerSignature =

@@ -5,11 +5,11 @@ use super::JetStream;
 use super::peers::{Peers, Server};
 use crate::driver::replicated::{Budget, Election, Obstacle, Question, Replicated, RunningClients};
 use async_trait::async_trait;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::findings;
-use gauntlet_core::status::{Group, Holds, Member, Quorum, Role, Settings, Status};
-use gauntlet_core::words::plural;
+use gauntlet_findings::findings;
+use gauntlet_findings::words::plural;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Group, Holds, Member, Quorum, Role, Settings, Status};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -4,8 +4,8 @@ use super::JetStream;
 use super::peers::Peers;
 use crate::driver::test_data::{Agent, TestData};
 use async_trait::async_trait;
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::status::{Group, Health, Holds};
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::status::{Group, Health, Holds};
 
 #[async_trait]
 impl TestData for JetStream {

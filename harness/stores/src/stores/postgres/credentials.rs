@@ -2,8 +2,8 @@
 
 use super::{Postgres, recognition};
 use crate::driver::credentials::{CliScripts, CredentialRules};
-use gauntlet_core::credentials::Credentials;
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::credentials::Credentials;
 
 /// The usual superuser, and the database that every server has.
 const POSTGRES: &str = "postgres";

@@ -4,10 +4,10 @@ use super::recognition::SIGNS;
 use super::{POOLERS, patroni};
 use crate::driver::proxies::runs_any;
 use crate::driver::stated::{Stated, usual_directory};
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::image::{short_name, without_tag};
-use gauntlet_core::manifests::{Manifest, list};
-use gauntlet_lint::{FormerDirectory, Needs, Siblings};
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::image::{short_name, without_tag};
+use gauntlet_manifests::{Manifest, list};
+use gauntlet_model::lint::{FormerDirectory, Needs, Siblings};
 use serde_json::Value;
 
 /// From this major release on, the official image keeps its data in `HOME/MAJOR/docker`.

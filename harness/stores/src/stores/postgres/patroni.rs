@@ -2,9 +2,9 @@
 
 use super::POOLERS;
 use crate::driver::proxies::suggested;
-use gauntlet_core::manifests::stores::program;
-use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, list, target_port};
+use gauntlet_manifests::stores::program;
+use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifest, Manifests, list, target_port};
 use serde_json::Value;
 
 /// Labels with which Patroni, or its callbacks, mark the primary's pod.

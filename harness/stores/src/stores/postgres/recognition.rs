@@ -3,9 +3,9 @@
 use super::{POOLERS, patroni};
 use crate::driver::proxies::runs_any;
 use crate::driver::recognition::{self, ServerSignature, UNKNOWN_PRIMARY, no_password, setting};
-use gauntlet_core::contract::candidate::{Candidate, Redundancy};
-use gauntlet_core::manifests::container::{ConfigValue, Container};
-use gauntlet_core::manifests::settings::Settings;
+use gauntlet_manifests::container::{ConfigValue, Container};
+use gauntlet_manifests::settings::Settings;
+use gauntlet_model::contract::candidate::{Candidate, Redundancy};
 use serde_json::json;
 
 pub(super) const SIGNS: ServerSignature = ServerSignature {

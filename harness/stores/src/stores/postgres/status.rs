@@ -5,9 +5,9 @@ use super::servers::Servers;
 use crate::driver::replicated::{Election, Question, Replicated};
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::status::{Confirmation, Group, Health, Member, Position, Quorum, Role, Settings, Status};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Confirmation, Group, Health, Member, Position, Quorum, Role, Settings, Status};
 use std::time::Duration;
 
 /// The query whose row [`parse`] reads. An unprivileged user sees that a WAL receiver exists but not its status, so the

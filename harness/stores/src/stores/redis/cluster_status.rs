@@ -9,9 +9,9 @@ use crate::driver::tolerance::FAILS_OVER_WITHIN;
 use crate::driver::{Driver, Members};
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::status::{Agreement, Group, Health, Holds, Member, Quorum, Role, Settings, Status};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Agreement, Group, Health, Holds, Member, Quorum, Role, Settings, Status};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

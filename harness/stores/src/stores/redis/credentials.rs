@@ -2,8 +2,8 @@
 
 use super::recognition;
 use crate::driver::credentials::{CliScripts, CredentialRules};
-use gauntlet_core::credentials::{Candidates, Credentials};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_manifests::container::Container;
+use gauntlet_model::credentials::{Candidates, Credentials};
 
 const PROGRAM: &str = r#""$(command -v redis-cli || command -v valkey-cli || command -v keydb-cli || echo redis-cli)""#;
 

@@ -10,12 +10,12 @@ use crate::driver::setting::Setting;
 use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
 use crate::driver::{Driver, tolerance};
-use gauntlet_core::checks::input::Model;
-use gauntlet_core::checks::judge::{Persistence, Share, Tolerance};
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::check::Validation;
-use gauntlet_core::contract::store::{StatusQuery, Store, StoreKind};
-use gauntlet_core::manifests::container::Container;
+use gauntlet_checks::input::Model;
+use gauntlet_checks::judge::{Persistence, Share, Tolerance};
+use gauntlet_manifests::container::Container;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::check::Validation;
+use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use serde_json::json;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ macro_rules! common_methods {
             "redis"
         }
 
-        fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs> {
+        fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
             super::needs(server)
         }
 

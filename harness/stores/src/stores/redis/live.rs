@@ -2,7 +2,7 @@
 
 use super::topology::{Node, Topology};
 use crate::driver::Members;
-use gauntlet_core::status::{Health, Member, Position, Role};
+use gauntlet_recording::status::{Health, Member, Position, Role};
 use std::time::Duration;
 
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(10);

@@ -25,7 +25,7 @@ pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::driver::downcast;
-use gauntlet_core::contract::store::Store;
+use gauntlet_model::contract::store::Store;
 use serde::Deserialize;
 use std::time::Duration;
 

@@ -2,9 +2,9 @@
 
 use super::recognition::{SENTINEL, SERVER, is_sentinel};
 use crate::driver::stated::{Stated, usual_directory};
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::workload::container_ports;
-use gauntlet_lint::{Needs, Siblings};
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::workload::container_ports;
+use gauntlet_model::lint::{Needs, Siblings};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

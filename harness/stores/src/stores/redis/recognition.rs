@@ -3,10 +3,10 @@
 use super::settings::NODE_TIMEOUT_MS;
 use crate::driver::recognition::{ServerSignature, UNKNOWN_PRIMARY, failover, members, no_password};
 use crate::driver::stated::Stated;
-use gauntlet_core::contract::candidate::{Candidate, Redundancy};
-use gauntlet_core::manifests::container::{ConfigValue, Container};
-use gauntlet_core::manifests::settings::Settings;
-use gauntlet_core::manifests::workload::container_ports;
+use gauntlet_manifests::container::{ConfigValue, Container};
+use gauntlet_manifests::settings::Settings;
+use gauntlet_manifests::workload::container_ports;
+use gauntlet_model::contract::candidate::{Candidate, Redundancy};
 use serde_json::json;
 
 pub(super) const SERVER: ServerSignature = ServerSignature {

@@ -5,10 +5,10 @@ use super::recognition::{recognise, sentinel_of};
 use crate::driver::Members;
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
-use gauntlet_core::contract::store::Part;
-use gauntlet_core::manifests::container::Container;
-use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::status::{Quorum, Sentinel, Status};
+use gauntlet_manifests::container::Container;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::contract::store::Part;
+use gauntlet_recording::status::{Quorum, Sentinel, Status};
 use kube::ResourceExt;
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! The settings that the contract specifies for Redis.
 
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
-use gauntlet_core::check_kinds;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::check_kinds;
 
 check_kinds! {
     APPEND_ONLY_FILE = "append-only-file", "{subject} has the promised `appendonly` setting",

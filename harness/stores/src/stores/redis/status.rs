@@ -7,9 +7,9 @@ use crate::driver::replicated::{Budget, Detail, Election, Question, Replicated};
 use crate::driver::tolerance::FAILS_OVER_WITHIN;
 use async_trait::async_trait;
 use futures::future::join_all;
-use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::status::{Group, Quorum, Settings, Status};
+use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::status::{Group, Quorum, Settings, Status};
 use std::time::Duration;
 
 /// How long Sentinel may take to elect a leader and promote a replica after it considers the primary down. Used if the

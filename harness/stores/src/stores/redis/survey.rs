@@ -8,8 +8,8 @@ use crate::driver::survey::{Answer, Group, Role, Server, Shape, Survey, untestab
 use crate::driver::{self, Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
-use gauntlet_core::findings;
 use gauntlet_engine::confirmed::Unusable;
+use gauntlet_findings::findings;
 use k8s_openapi::api::core::v1::Pod;
 use serde::Deserialize;
 use std::time::Duration;
@@ -101,7 +101,7 @@ fn watched(group: &Group<'_>, sentinels: &[&Server], replicas: u32, append_only:
 mod tests {
     use super::*;
     use Role::{Manager, Primary, Replica};
-    use gauntlet_core::contract::store::Store;
+    use gauntlet_model::contract::store::Store;
     use serde_json::{Value, json};
 
     /// Surveys servers whose manifests suggest a cluster, and returns the kind of store that they form, or why they
@@ -109,7 +109,7 @@ mod tests {
     fn kind(roles: &[Role], facts: &Value) -> String {
         let kind = bind(Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true });
         let entry = "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}";
-        let store = Store { kind, ..gauntlet_core::yaml::parse("store", entry).unwrap() };
+        let store = Store { kind, ..gauntlet_manifests::yaml::parse("store", entry).unwrap() };
         let server = |role: &Role| {
             let answer = Answer { role: *role, peers: vec![], links: None, facts: facts.clone() };
             Server { store: store.clone(), pod: Pod::default().into(), answer }

@@ -4,11 +4,11 @@ use super::{Cluster, Sentinel, Single};
 use crate::driver::replicated::NoCli;
 use crate::driver::test_data::{Agent, TestData};
 use async_trait::async_trait;
-use gauntlet_core::Finding;
-use gauntlet_core::contract::store::Store;
-use gauntlet_core::dataset::Snapshot;
-use gauntlet_core::dataset::keys::OWN;
+use gauntlet_findings::Finding;
 use gauntlet_histories::history::SLOTS;
+use gauntlet_model::contract::store::Store;
+use gauntlet_recording::dataset::Snapshot;
+use gauntlet_recording::dataset::keys::OWN;
 use serde_json::Value;
 
 /// The number of data types that every shard must hold for a comparison to be meaningful.

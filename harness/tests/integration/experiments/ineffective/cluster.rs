@@ -10,8 +10,9 @@ use gauntlet_cluster::provider::beyond_api::{
 use gauntlet_cluster::provider::{ClusterSpec, Diagnostics};
 use gauntlet_cluster::traffic::{Counters, DialOutcome, OutsideHost, TrafficFault};
 use gauntlet_cluster::{Access, Cluster, Provider};
-use gauntlet_core::contract::workload::Image;
-use gauntlet_core::{Capability, Error};
+use gauntlet_findings::Error;
+use gauntlet_model::Capability;
+use gauntlet_model::contract::workload::Image;
 use gauntlet_provider_embedded::Embedded;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

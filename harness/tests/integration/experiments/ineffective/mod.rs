@@ -7,8 +7,9 @@ mod unenforced;
 use super::case::Case;
 use super::run::run;
 use cluster::Ineffective;
-use gauntlet_core::verdict::{Claim, Reason, SkipReason};
-use gauntlet_core::{Capability, Verdict};
+use gauntlet_model::Capability;
+use gauntlet_recording::Verdict;
+use gauntlet_recording::verdict::{Claim, Reason, SkipReason};
 use live_test::{Failed, Test};
 
 /// A kind of fault, with a bundled system and a scenario whose first fault is of that kind.

@@ -3,8 +3,8 @@
 //! pod deletions, workload restarts and releases become dry runs too.
 
 use gauntlet_cluster::Access;
-use gauntlet_core::Error;
-use gauntlet_core::error::WithContext;
+use gauntlet_findings::Error;
+use gauntlet_findings::error::WithContext;
 use http::header::CONTENT_TYPE;
 use http::{Method, Request, Uri};
 use kube::client::{Body, ClientBuilder};

@@ -1,8 +1,8 @@
 //! Tests that Gauntlet restores backups and checks their content, even if no contract describes them.
 
 use crate::support::Place;
-use gauntlet_core::Outcome;
-use gauntlet_core::event::{Event, Record};
+use gauntlet_findings::Outcome;
+use gauntlet_recording::event::{Event, Record};
 
 const POSTGRES: &str = include_str!("postgres.yaml");
 

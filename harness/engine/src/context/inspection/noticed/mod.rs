@@ -17,16 +17,16 @@ use crate::containers::terminated;
 use crate::context::InspectionContext;
 use crate::killed;
 use addresses::PodAddresses;
+use gauntlet_checks::findings::NoLongerReady;
+use gauntlet_checks::kinds::STAYS_READY;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::checks::findings::NoLongerReady;
-use gauntlet_core::checks::kinds::STAYS_READY;
-use gauntlet_core::finding::AsExpected;
-use gauntlet_core::words::list;
-use gauntlet_core::{
-    Check, CheckKind, CheckResult, Finding, Situation, Subject, built_in_check, check_kinds, findings,
-};
+use gauntlet_findings::finding::AsExpected;
+use gauntlet_findings::words::list;
+use gauntlet_findings::{Finding, built_in_check, findings};
+use gauntlet_model::Situation;
+use gauntlet_recording::{Check, CheckKind, CheckResult, Subject, check_kinds};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
@@ -46,7 +46,7 @@ check_kinds! {
 
 findings! {
     RepeatedWarnings { messages: BTreeMap<String, String> } = "repeated-warnings"
-        => gauntlet_core::words::lines(messages)
+        => gauntlet_findings::words::lines(messages)
         => "{finding}";
     ContainerEnded { pod: String, exit_code: i32, reason: Option<String> } = "container-ended" => match reason {
         Some(reason) => format!("a container of {pod} was killed: {reason}"),

@@ -5,9 +5,9 @@
 use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::selector;
 use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::selector;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::InspectionContext;
 use crate::killed;
-use gauntlet_core::findings;
+use gauntlet_findings::findings;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use kube::ResourceExt;
 

@@ -1,0 +1,71 @@
+//! Finds names that Kubernetes would reject: empty names, and invalid DNS labels or subdomains.
+
+use super::Validation;
+use gauntlet_manifests::dns;
+use gauntlet_manifests::yaml::Located;
+
+pub(super) fn check(validation: &mut Validation<'_>) {
+    not_empty(validation);
+    valid_dns_names(validation);
+    names_of_clients(validation);
+}
+
+/// Validates the names from which the names of client pods and history files are derived.
+fn names_of_clients(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    let others =
+        contract.stores.iter().map(|x| x.name.as_str()).chain(contract.pipelines.iter().map(|x| x.name.as_str()));
+    let taken: Vec<&str> = others.chain(["services"]).collect();
+    for name in contract.records.iter().map(|x| &x.name).filter(|name| taken.contains(&name.as_str())) {
+        validation.add(name, format!("another client is called `{}`: choose another name", name.value));
+    }
+}
+
+fn not_empty(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    let prerequisites = &contract.prerequisites;
+    let names = (std::iter::once(&contract.name))
+        .chain(contract.promises.iter().map(|x| &x.id))
+        .chain(&prerequisites.namespaces)
+        .chain(prerequisites.authorities.iter().map(|x| &x.name))
+        .chain(prerequisites.certificates.iter().map(|x| &x.secret))
+        .chain(prerequisites.secrets.iter().map(|x| &x.name))
+        .chain(prerequisites.pvcs.iter().map(|x| &x.name))
+        .chain(contract.images.iter().map(|x| &x.name))
+        .chain(contract.security.iter().map(|x| &x.name))
+        .chain(contract.tokens.iter().map(|x| &x.name))
+        .chain(contract.workloads.iter().map(|x| &x.name))
+        .chain(contract.stores.iter().map(|x| &x.name))
+        .chain(contract.network.iter().flat_map(|x| &x.peers).map(|x| &x.name))
+        .chain(contract.ingresses.iter().map(|x| &x.name))
+        .chain(contract.records.iter().map(|x| &x.name))
+        .chain(contract.pipelines.iter().map(|x| &x.name));
+    names.for_each(|name| validation.not_empty(name));
+}
+
+/// Gauntlet's pods are named after peers and workloads, so one invalid name would break a whole scenario.
+fn valid_dns_names(validation: &mut Validation<'_>) {
+    let contract = validation.contract;
+    let labels = (contract.prerequisites.namespaces.iter().map(|name| ("namespace", name)))
+        .chain(contract.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)))
+        .chain(contract.records.iter().map(|x| ("pod", &x.name)));
+    for (what, name) in labels.filter(|(_, name)| !dns::is_label(&name.value)) {
+        report_invalid_name(
+            validation,
+            what,
+            name,
+            "lower-case letters, digits and inner dashes, at most 63 characters",
+        );
+    }
+    for name in contract.workloads.iter().map(|workload| &workload.name).filter(|name| !dns::is_subdomain(&name.value))
+    {
+        report_invalid_name(validation, "workload", name, "lower-case letters, digits, inner dashes and dots");
+    }
+}
+
+fn report_invalid_name(validation: &mut Validation<'_>, what: &str, name: &Located<String>, spelling: &str) {
+    if !name.value.is_empty() {
+        let message = format!("{:?} is not a valid {what} name in Kubernetes", name.value);
+        validation.add_hinted(name, message, format!("use {spelling}"));
+    }
+}

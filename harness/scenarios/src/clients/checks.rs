@@ -1,0 +1,314 @@
+//! Evaluates the *control*: the period before the first fault, in which clients must succeed. Also provides optional
+//! checks of client histories that a scenario can run. They are in addition to the *judge* (`checks/src/judge/`),
+//! which checks every history for outages and lost data.
+
+use super::client::{Client, SERVICES};
+use super::fleet::Histories;
+use super::now_us;
+use gauntlet_checks::answers::{Answers, LATE_US};
+use gauntlet_checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
+use gauntlet_checks::judge::JOBS_DONE;
+pub use gauntlet_checks::kinds::SERVICE_ANSWERS;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_engine::InspectionContext;
+use gauntlet_findings::duration::micros;
+use gauntlet_findings::finding::RequestFailed;
+use gauntlet_findings::{Finding, Outcome, built_in_check, findings};
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::checkers::jobs::{JobsNotDone, not_done, refusal};
+use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use gauntlet_manifests::endpoint::Endpoint;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::Situation;
+use gauntlet_model::lint::NoIngressAllowed;
+use gauntlet_recording::{Check, CheckResult, Control, Proof, Subject, check_kinds};
+use gauntlet_stores::driver;
+use gauntlet_stores::driver::client::CONSUMER;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+check_kinds! {
+    pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
+}
+
+findings! {
+    NoSuchService = "no-such-service" => "the manifests have no such Service";
+    NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
+    pub LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
+        true => format!("{store} has no PVC, so it is treated as a cache: lost writes are not checked"),
+        false => format!("{store} does not write to disk soon enough to survive this fault, so lost writes are not \
+                          checked"),
+    };
+    NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
+}
+
+/// Checks that every finished job has the final state that the contract promises, however long the job took. For each
+/// pipeline with jobs in another state, records a failed result with the same situation as `check`. Returns `false` if
+/// there is such a pipeline, or if the judge has already failed the histories.
+pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
+    let mut are_done = !histories.is_failed;
+    for pipeline in ctx.overlay_contract().pipelines() {
+        let client = pipeline.name.value.clone();
+        let check = check.named("jobs").about(Subject::client(&client));
+        let jobs_not_done =
+            histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
+        if let Some(finding) = jobs_not_done
+            .filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty()))
+        {
+            ctx.record(check.named(JOBS_DONE).failed(finding));
+            are_done = false;
+        }
+    }
+    are_done
+}
+
+/// Checks that, without a fault, jobs were accepted and reached the promised state in time. This check is needed
+/// because the other checks accept any final state, so a system that refuses every job would pass them.
+pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
+    jobs_done(ctx, histories, &Situation::NoFault, 0);
+}
+
+/// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
+/// than promised. Records only a failed result.
+pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
+    for pipeline in ctx.overlay_contract().pipelines() {
+        let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
+        let input = JobsDone {
+            check: ctx.check(JOBS_DONE, promise).when(situation.clone()).about(Subject::client(&pipeline.name.value)),
+            client: pipeline.name.value.clone(),
+            url: pipeline.submit.target().1.to_owned(),
+            done_state: pipeline.done_state.clone(),
+            done_within: pipeline.done_within.0,
+            tolerated_percent,
+        };
+        for result in histories.judge(ctx, &input) {
+            let result = result.at(now_us() / 1000);
+            ctx.record(if result.finding.is::<RequestFailed>() { ctx.unless_starved(result) } else { result });
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct JobsDone {
+    check: Check,
+    pub client: String,
+    /// Where jobs are submitted.
+    url: String,
+    done_state: String,
+    done_within: Duration,
+    tolerated_percent: u64,
+}
+
+impl JobsDone {
+    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
+        let refused =
+            refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
+        let found = refused.map(Finding::from).or_else(|| not_done(history?, &self.done_state, self.done_within))?;
+        (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.failed(found))
+    }
+}
+
+/// Whether at most `percent` of the jobs were late or ended in a wrong state. No other finding is tolerated.
+fn is_tolerated(finding: &Finding, percent: u64) -> bool {
+    finding
+        .read::<JobsNotDone>()
+        .is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
+}
+
+/// Checks that no request of the `group` succeeded during the `window`, in which the store had no quorum.
+pub fn needs_quorum(
+    ctx: &InspectionContext,
+    histories: &Histories,
+    client: &str,
+    check: Check,
+    (window, group): (TimeWindow, OperationGroup),
+) {
+    histories.check(ctx, NeedsQuorum { check, client: client.to_owned(), group, window });
+}
+
+/// Checks that none of the client's published messages was acknowledged during the `window`, in which its stream had no
+/// quorum.
+pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
+    let client = client.to_owned();
+    let stream = histories.stream.clone();
+    histories.check(ctx, Refusals { check, client, stream, window });
+}
+
+/// A window in which a client had to be served.
+pub struct Served<'a> {
+    pub client: &'a str,
+    /// The groups of operations that count. `None` means all operations.
+    pub groups: Option<Vec<OperationGroup>>,
+    pub window: TimeWindow,
+    pub limit: Duration,
+    /// The metric that records the longest unavailability.
+    pub metric: Option<&'a str>,
+}
+
+/// Checks that the longest time in which a client had no successful operation is within the limit.
+pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, served: Served<'_>) {
+    let is_pipeline = ctx.overlay_contract().pipelines().any(|pipeline| pipeline.name.value == served.client);
+    let stores = ctx.overlay_contract().stores().map(|store| store.name.value.clone());
+    let input = input::Unavailability {
+        check,
+        client: served.client.to_owned(),
+        proxy: None,
+        groups: served.groups,
+        window: served.window,
+        tolerated: vec![],
+        limit_us: micros(served.limit),
+        metric: served.metric.map(str::to_owned),
+        pods: ctx.pod_addresses(),
+        depends_on: if is_pipeline { stores.collect() } else { vec![] },
+    };
+    histories.check(ctx, input);
+}
+
+/// The default unavailability limit of a Service if the contract sets none. No default limit is shorter.
+pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
+
+/// Evaluates the control. The control is clean if, before the first fault, the clients saw no problem that could be
+/// mistaken for the effect of a fault.
+pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
+    let mut clients =
+        [Client::for_data(ctx.overlay_contract()), Client::pinned(ctx.overlay_contract()), vec![Client::Services]]
+            .concat();
+    clients.retain(|client| histories.get(client.name()).is_some());
+    if clients.is_empty() {
+        return Proof::Shown(NoClients.into()).into();
+    }
+    let input = LoadControl {
+        clients: clients.into_iter().map(|client| load_client(client, &histories.stream)).collect(),
+        pause_us: micros(pause(ctx)),
+        consumer: CONSUMER.to_owned(),
+    };
+    histories.check(ctx, input).control.unwrap_or_default()
+}
+
+/// The longest time without a success that the control tolerates. It is half of the shortest unavailability limit, so
+/// that short stalls of a busy machine do not fail the control.
+fn pause(ctx: &InspectionContext) -> Duration {
+    let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.overlay_contract().serving(endpoint));
+    let promised_limits = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
+    promised_limits.fold(SHORTEST_LIMIT, Duration::min) / 2
+}
+
+fn load_client(client: Client<'_>, fleet_stream: &str) -> LoadClient {
+    let has_replicas = client.store().is_some_and(|store| driver::for_store(store).confirms_by_replica());
+    LoadClient {
+        name: client.name().to_owned(),
+        model: client.model(),
+        has_replicas,
+        stream: client.identifier(fleet_stream),
+    }
+}
+
+/// Whether a Service that now responds failed its first requests. That happens to pods without a readiness probe, which
+/// count as ready before they listen.
+pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
+    let Some(history) = histories.get(SERVICES) else { return false };
+    let first_request = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
+    // A request that was sent before the program listened may also succeed after a long delay, instead of failing.
+    let is_late =
+        |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
+    answering.iter().filter_map(first_request).any(|attempt| !attempt.is_ok() || is_late(attempt))
+}
+
+/// Checks that each Service responded without a fault, and returns those that did. The check of a Service that exists
+/// only in the contract is inconclusive, since the contract may be wrong.
+pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<Endpoint> {
+    let is_deployed = |name: &str| {
+        let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
+        services.any(|service| service["metadata"]["name"] == name)
+    };
+    for objective in ctx.overlay_contract().endpoints() {
+        let Some(name) = objective.service().filter(|name| !is_deployed(name)) else { continue };
+        let promise = objective.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
+        let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
+        ctx.record(check.inconclusive(NoSuchService));
+    }
+    // Record endpoints without an address as skipped. Otherwise their promise would pass just because its other
+    // endpoints respond.
+    for endpoint in ctx.endpoints_without_address.iter() {
+        let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+        let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
+        ctx.record(check.about(Subject::client(&endpoint.name)).skipped(why));
+    }
+    if histories.get(SERVICES).is_none() {
+        return vec![];
+    }
+    let snapshot = ctx.view().snapshot();
+    let existing = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
+    let manifests = Manifest::rendered(ctx.deployed_objects());
+    let closed = gauntlet_model::lint::closed_ports(&Manifests::new(&manifests));
+    let closed_port = |endpoint: &Endpoint| {
+        let is_endpoint_service =
+            |service: &Manifest| (service.namespace(), service.name()) == (&endpoint.namespace, &endpoint.service);
+        let port = endpoint.port().filter(|_| !endpoint.is_outside());
+        port.filter(|port| closed.iter().any(|(service, closed)| is_endpoint_service(service) && closed == port))
+    };
+    existing.filter(|endpoint| answers(ctx, histories, endpoint, closed_port(endpoint))).cloned().collect()
+}
+
+/// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
+fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
+    let Some(address) = endpoint.address.as_ref().filter(|_| !endpoint.is_outside()) else { return false };
+    let mut not_terminating = snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    !not_terminating.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
+}
+
+/// Returns the id of the promise under which the endpoint must respond. If the contract has a serving objective with a
+/// URL for the endpoint, the promise of that objective takes precedence.
+pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
+    let objective = ctx.overlay_contract().serving(endpoint).filter(|objective| objective.url.is_some());
+    let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
+    promise.or(endpoint.promise.as_deref()).unwrap_or(built_in_check::ANSWERS.id)
+}
+
+/// Checks that the endpoint responds. `closed_port` is set if the deployment's NetworkPolicies allow no traffic to the
+/// endpoint's port. Gauntlet's client gets through only because Gauntlet adds its own policy, so a response does not
+/// show that real clients get one.
+fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
+    let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
+    let check = check.about(Subject::client(&endpoint.name));
+    if let Some(why) = &endpoint.denied {
+        // The ingress controller has rejected this host. It would still respond, for example with a 404, so a response
+        // would prove nothing.
+        ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
+        return false;
+    }
+    // A closed port fails the check only if the contract lists the endpoint. Other ports may be closed on purpose, or
+    // opened by a policy that is deployed elsewhere.
+    let outcome = if endpoint.is_from_contract { Outcome::Failed } else { Outcome::Skipped };
+    let input = Answers {
+        check,
+        client: SERVICES.to_owned(),
+        endpoint: endpoint.name.clone(),
+        url: endpoint.url.clone(),
+        requests_per_second: endpoint.requests_per_second,
+        closed: closed_port.map(|port| (outcome, NoIngressAllowed { ports: vec![port.to_string()] }.into())),
+    };
+    let is_answered = input.is_answered(histories.get(SERVICES));
+    histories.check(ctx, input);
+    is_answered
+}
+
+/// Returns a predicate that selects the requests to an endpoint.
+pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
+    let group = OperationGroup::Service(endpoint.name.clone());
+    move |attempt| attempt.group.as_ref() == Some(&group)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn late_and_failed_jobs_share_one_tolerance() {
+        for (late, failed, percent, expected) in [(1, 0, 0, false), (3, 2, 5, true), (3, 3, 5, false)] {
+            let finding =
+                Finding::from(JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 });
+            assert_eq!(is_tolerated(&finding, percent), expected, "{late} {failed} {percent}");
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Applies CPU load until an autoscaler has scaled up, and then removes the load. The autoscaler must scale down to its
+//! minimum, after its stabilization window and as fast as its policies allow, which takes minutes.
+
+use super::replicas::ReplicaHistory;
+use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
+use gauntlet_checks::scaling::down::{ScaleDown, ScaledDown};
+use gauntlet_checks::scaling::is_disabled;
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::view::Snapshot;
+use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::load::{LoadPods, Scaled};
+use gauntlet_findings::duration::micros;
+use gauntlet_findings::finding::AsExpected;
+use gauntlet_findings::words::seconds;
+use gauntlet_findings::{Error, Finding, built_in_check, findings};
+use gauntlet_model::Situation;
+use gauntlet_recording::{Check, CheckResult, check_kinds};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::time::Duration;
+
+/// Autoscalers removed pods that were not needed any more.
+pub const SCALED_DOWN: Situation =
+    Situation::planned("scaled-down", "while autoscalers remove pods", "while autoscalers remove pods");
+
+check_kinds! {
+    SCALES_IN = "scales-in", "the autoscaler of {subject} removes pods after the load, down to its minimum",
+        "the autoscaler of {subject} does not remove pods as it should: {finding}";
+}
+
+findings! {
+    ScaleDownDisabled = "scale-down-disabled" => "`selectPolicy: Disabled` prevents scale-down";
+    BelowMinimum { pods: u32, least: u32 } = "below-minimum"
+        => format!("{pods} pods are left, promised at least {least}");
+    RemovedTooSoon { after_us: u64, window_us: Option<u64> } = "removed-too-soon" => {
+        let promised = window_us.map_or("none".to_owned(), |us| format!("none within {}", seconds(us)));
+        format!("a pod was removed after {}, promised {promised}", seconds(*after_us))
+    };
+    RemovedTooFast { pods: u32, allowed: u32 } = "removed-too-fast"
+        => format!("{pods} pods were left at a time when its policies require at least {allowed}");
+    PodsStillNeeded = "pods-still-needed" => "the autoscaler's metrics require these pods even without the load";
+    SlowScaleDown { us: u64 } = "slow-scale-down" => {
+        let takes = seconds(*us);
+        format!("`spec.behavior.scaleDown` allows scale-down to take {takes}, which is longer than the test's timeout")
+    };
+    NoPodAdded { after_us: u64 } = "no-pod-added"
+        => format!("no pod was added within {} under load, so that none could be removed", seconds(*after_us));
+}
+
+/// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
+const LOAD_FACTOR: u32 = 4;
+
+/// The timeout for the first added pod. By default, an autoscaler adds pods as soon as it sees the load.
+const ADDED_WITHIN: Duration = Duration::from_secs(90);
+
+/// The longest wait for a scale-down.
+const LONGEST_SCALE_DOWN: Duration = Duration::from_secs(1500);
+
+/// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
+///
+/// # Errors
+/// No autoscaler scales on CPU usage.
+pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
+    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
+    record_absent(ctx, SCALES_IN, &built_in_check::SCALES_DOWN);
+    if targets.is_empty() {
+        return Err(NoCpuAutoscaler.into());
+    }
+    let mut testable = Vec::new();
+    for target in targets {
+        testable.extend(ScaleDownTest::prepare(ctx, target).await.map(|case| case.target));
+    }
+    Ok(testable)
+}
+
+/// The fault that simulates load for this autoscaler. Healing the fault resets the replica count to the autoscaler's
+/// minimum, or to the original count if scale-down is disabled.
+pub fn fault(target: &Target) -> LoadPods {
+    let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
+    let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
+    let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
+    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * LOAD_FACTOR)
+}
+
+/// Stops the load once pods were added, and records the scale-down.
+///
+/// # Errors
+/// The load could not be removed.
+pub async fn watch(ctx: &ScenarioContext, target: Target) -> Result<(), Error> {
+    let Some(case) = ScaleDownTest::prepare(ctx, target).await else { return Ok(()) };
+    case.watch(ctx).await
+}
+
+/// An autoscaler, and how it has to remove pods.
+struct ScaleDownTest {
+    target: Target,
+    /// As in `spec.behavior.scaleDown`.
+    rules: Value,
+    check: Check,
+}
+
+impl ScaleDownTest {
+    /// Returns `None` if the result is already known without load, or cannot be determined.
+    async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
+        let mut check = target.check(ctx, SCALES_IN).when(SCALED_DOWN);
+        if check.promise == built_in_check::SCALES.id {
+            built_in_check::SCALES_DOWN.id.clone_into(&mut check.promise);
+        }
+        let mut promised = &Value::Null;
+        if let Some((promise, rules)) = target.promised_rules(ctx, "scaleDown") {
+            check.promise = promise.to_owned();
+            promised = rules;
+        }
+        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != built_in_check::SCALES_DOWN.id
+        {
+            ctx.check_step(&check, Err(ScaleDownDisabled.into()));
+            return None;
+        }
+        let rules = merged(&target.scale_down, promised);
+        let scale_down_time = ScaleDown::from_rules(&rules).takes_at_most(target.minimum + 1, target.minimum);
+        if scale_down_time > LONGEST_SCALE_DOWN {
+            let slow = Finding::from(SlowScaleDown { us: micros(scale_down_time) });
+            ctx.record(check.inconclusive(slow));
+            return None;
+        }
+        if let Err(why) = target.is_measured(ctx).await {
+            ctx.record(check.inconclusive(why));
+            return None;
+        }
+        Some(Self { target, rules, check })
+    }
+
+    async fn watch(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+        let scaled = &self.target.scaled;
+        let workload = self.target.workload();
+        let has_more = |snapshot: &Snapshot| match workload.counts(snapshot) {
+            Some((_, wanted)) if wanted > scaled.replicas => Ok(()),
+            _ => Err("no pod was added".to_owned()),
+        };
+        let what = format!("further pods of {}", scaled.name);
+        let added = ctx.view().until(&what, ADDED_WITHIN, ctx.progress(), has_more).await;
+        scaled.remove_load(ctx.cluster()).await?;
+        if added.is_err() {
+            let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
+            ctx.record(self.check.inconclusive(none));
+            return Ok(());
+        }
+        let history = ReplicaHistory::begin(workload);
+        let judged = self.await_removal(ctx, &history).await;
+        let steps = history.steps();
+        let now = history.now();
+        let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
+        match judged {
+            Ok(_) if is_needed => ctx.record(self.check.inconclusive(PodsStillNeeded)),
+            Ok(_) => {
+                let minimum = self.target.minimum;
+                ctx.check_input(Removals { check: self.check.clone(), rules: self.rules.clone(), steps, minimum, now });
+            }
+            Err(late) => ctx.record(self.check.inconclusive(late.finding(None))),
+        }
+        Ok(())
+    }
+
+    /// Waits until the scale-down in `history` can be judged.
+    async fn await_removal(
+        &self,
+        ctx: &ScenarioContext,
+        history: &ReplicaHistory,
+    ) -> Result<ScaledDown, TimedOut<String>> {
+        let minimum = self.target.minimum;
+        let judge = |snapshot: &Snapshot| {
+            let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
+            let judged = ScaleDown::from_rules(&self.rules).judge(&history.steps(), minimum, history.now());
+            judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
+        };
+        let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
+        ctx.view().wait_for(&what, LONGEST_SCALE_DOWN, ctx.progress(), judge).await
+    }
+}
+
+/// The desired replicas since the end of the load, until `now`.
+#[derive(Serialize, Deserialize)]
+pub struct Removals {
+    check: Check,
+    rules: Value,
+    steps: Vec<(Duration, u32)>,
+    minimum: u32,
+    now: Duration,
+}
+
+impl Removals {
+    pub fn check(&self) -> CheckResult {
+        let check = &self.check;
+        let minimum = self.minimum;
+        let rules = ScaleDown::from_rules(&self.rules);
+        let Some(outcome) = rules.judge(&self.steps, minimum, self.now) else {
+            return check.inconclusive(timed_out(self.now, "its number of pods is changing".to_owned()));
+        };
+        match outcome {
+            ScaledDown::ToMinimum(after) => check.passed(Finding::took(after, None)),
+            ScaledDown::NotAtAll => check.passed(AsExpected),
+            ScaledDown::BelowMinimum(pods) => check.failed(BelowMinimum { pods, least: minimum }),
+            ScaledDown::TooSoon(after) => {
+                let after_us = micros(after);
+                let window_us = rules.window().map(micros);
+                check.failed(RemovedTooSoon { after_us, window_us })
+            }
+            ScaledDown::TooFast { pods, allowed } => check.failed(RemovedTooFast { pods, allowed }),
+            ScaledDown::TooLate(pods, after) => {
+                check.failed(timed_out(after, format!("{pods} pods, and its minimum is {minimum}")))
+            }
+        }
+    }
+}

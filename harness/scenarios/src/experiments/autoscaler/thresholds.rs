@@ -1,0 +1,296 @@
+//! Checks that autoscalers act at the promised utilization targets. An autoscaler must add no pod while CPU and memory
+//! usage are below the targets, and must add pods once either is above. Each usage level needs only one evaluation by
+//! the autoscaler, because its status shows both the usage that it saw and its decision.
+
+use super::target::{Target, targets};
+use gauntlet_cluster::poll::TimedOut;
+use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::load::LoadPods;
+use gauntlet_findings::{Error, Finding};
+use gauntlet_recording::property::{Compared, PropertyDifference};
+use gauntlet_recording::{Check, CheckResult, check_kinds};
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
+use serde::{Deserialize, Serialize};
+use std::fmt::{self, Display, Formatter};
+use std::time::Duration;
+
+check_kinds! {
+    THRESHOLDS = "thresholds", "the autoscaler of {subject} adds pods above its promised targets, and none below",
+        "the autoscaler of {subject} does not scale at the promised thresholds: {finding}";
+}
+
+/// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.
+const DECIDES_WITHIN: Duration = Duration::from_secs(60);
+
+/// Pods without metrics dampen a scale-up, so a decision not to scale up counts only if it lasts for two more
+/// evaluations.
+const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
+
+/// A level of simulated usage, in percent of the requests, and whether the autoscaler must add pods at that level.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Step {
+    cpu: u32,
+    memory: u32,
+    adds: bool,
+}
+
+/// The usage levels to try: first both resources below their promised targets, then each in turn above its target. A
+/// resource without a promise stays idle.
+fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
+    let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
+    // Exceed the target by more than the autoscaler's tolerance of 10 %, even after the autoscaler rounds the usage
+    // down.
+    let above = |target: u32| target * 115 / 100 + 2;
+    let low = Step { cpu: below(cpu), memory: below(memory), adds: false };
+    let by_cpu = cpu.map(|target| Step { cpu: above(target), adds: true, ..low });
+    let by_memory = memory.map(|target| Step { memory: above(target), adds: true, ..low });
+    [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
+}
+
+/// The steps for the autoscaler's promised targets. Empty if the contract has no target for it.
+fn promised_steps(ctx: &ScenarioContext, target: &Target) -> Vec<Step> {
+    let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
+    promised.map(|scaler| steps(scaler.cpu_percent, scaler.memory_percent)).unwrap_or_default()
+}
+
+/// The autoscalers that have promised targets, and get metrics.
+pub async fn testable(ctx: &ScenarioContext) -> Vec<Target> {
+    let mut testable = Vec::new();
+    for target in targets(ctx.deployed_objects(), &ctx.view().snapshot()) {
+        let is_promised = !promised_steps(ctx, &target).is_empty();
+        if is_promised && target.unreachable.is_none() && target.is_measured(ctx).await.is_ok() {
+            testable.push(target);
+        }
+    }
+    testable
+}
+
+/// The fault that simulates a usage below the promised targets.
+pub fn fault(ctx: &ScenarioContext, target: &Target) -> Option<LoadPods> {
+    let low = *promised_steps(ctx, target).first()?;
+    Some(LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory))
+}
+
+/// Raises the usage above each promised target in turn, and records the autoscaler's decisions.
+///
+/// # Errors
+/// The load could not be simulated.
+pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error> {
+    let steps = promised_steps(ctx, target);
+    if steps.is_empty() {
+        return Ok(());
+    }
+    let mut decisions = Vec::new();
+    for step in steps {
+        if step.adds {
+            ctx.note(format!("pods of {} report {step}", target.scaled.name));
+            target.scaled.replace_load(ctx.cluster(), step.cpu, step.memory).await?;
+        }
+        decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::at_timeout)));
+    }
+    ctx.check_input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
+    Ok(())
+}
+
+/// Waits for the autoscaler's decision at this usage: whether it adds pods.
+async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, TimedOut<Undecided>> {
+    let what = format!("{} to decide at {step}", target.autoscaler);
+    let adds = ctx.poll_until(&what, DECIDES_WITHIN, || read_decision(ctx, target, step)).await?;
+    if adds || !step.adds {
+        return Ok(adds);
+    }
+    let has_added = async || match read_decision(ctx, target, step).await {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(Undecided::NoneAdded),
+        Err(why) => Err(why),
+    };
+    match ctx.poll_until(&what, CONFIRMED_AFTER, has_added).await {
+        Ok(()) => Ok(true),
+        Err(late) if late.last_seen == Undecided::NoneAdded => Ok(false),
+        Err(late) => Err(late),
+    }
+}
+
+async fn read_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, Undecided> {
+    let status = target.status(ctx).await.map_err(Undecided::Unclear)?;
+    let pods = target.workload().counts(&ctx.view().snapshot());
+    decision(&status, step, target.scaled.replicas, pods)
+}
+
+/// Why an autoscaler's status is no final decision.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Undecided {
+    /// The autoscaler has not added a pod so far.
+    NoneAdded,
+    /// `spec.behavior.scaleUp` delays the pods that the autoscaler wants.
+    Delayed,
+    /// The last observed state.
+    Unclear(String),
+}
+
+impl Undecided {
+    fn at_timeout(late: TimedOut<Self>) -> NoDecision {
+        NoDecision { is_delayed: late.last_seen == Self::Delayed, finding: late.finding(None) }
+    }
+}
+
+/// Whether the autoscaler has added pods at this step's usage. `before` is the workload's earlier number of pods, and
+/// `pods` has its current numbers of ready and desired pods.
+fn decision(
+    status: &HorizontalPodAutoscalerStatus,
+    step: Step,
+    before: i32,
+    pods: Option<(i32, i32)>,
+) -> Result<bool, Undecided> {
+    for (resource, simulated) in [("cpu", step.cpu), ("memory", step.memory)] {
+        let metrics = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
+        let observed =
+            metrics.filter(|metric| metric.name == resource).find_map(|metric| metric.current.average_utilization);
+        match observed {
+            Some(observed) if i64::from(observed).abs_diff(i64::from(simulated)) <= 1 => {}
+            Some(observed) => return Err(Undecided::Unclear(format!("it sees {observed} % of {resource}"))),
+            None if simulated == 0 => {}
+            None => return Err(Undecided::Unclear(format!("it has no utilization of {resource}"))),
+        }
+    }
+    let has_reason =
+        |reason: &str| status.conditions.iter().flatten().any(|condition| condition.reason.as_deref() == Some(reason));
+    let desired = status.desired_replicas;
+    let current = status.current_replicas.unwrap_or_default();
+    match pods {
+        _ if !has_reason("ValidMetricFound") => {
+            Err(Undecided::Unclear("it cannot compute the replica count".to_owned()))
+        }
+        Some((_, wanted)) if desired > before.max(current) && wanted >= desired => Ok(true),
+        _ if has_reason("ScaleUpStabilized") || has_reason("ScaleUpLimit") => Err(Undecided::Delayed),
+        Some((ready, wanted)) if desired <= before && ready == wanted => Ok(false),
+        _ => Err(Undecided::Unclear("its pods are changing".to_owned())),
+    }
+}
+
+/// The autoscaler has not decided in time.
+#[derive(Clone, Serialize, Deserialize)]
+struct NoDecision {
+    /// Whether `spec.behavior.scaleUp` was delaying the scale-up, so that the autoscaler only needed more time.
+    is_delayed: bool,
+    finding: Finding,
+}
+
+/// Whether pods were added.
+type Decision = Result<bool, NoDecision>;
+
+#[derive(Serialize, Deserialize)]
+pub struct Decisions {
+    check: Check,
+    decisions: Vec<(Step, Decision)>,
+}
+
+impl Decisions {
+    pub fn check(&self) -> CheckResult {
+        judge(&self.check, self.decisions.clone())
+    }
+}
+
+fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
+    let added = |adds: bool| if adds { "more" } else { "no more" };
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
+    let mut undecided_steps = Vec::new();
+    for (step, decision) in decisions {
+        match decision {
+            Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
+            Ok(adds) => {
+                differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
+            }
+            Err(why) => undecided_steps.push(why),
+        }
+    }
+    match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
+        _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
+        Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
+        Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
+        None => check.passed(Compared { properties, differences }),
+    }
+}
+
+impl Display for Step {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{} % CPU and {} % memory", self.cpu, self.memory)
+    }
+}
+
+impl Display for Undecided {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NoneAdded => "it has added no pod",
+            Self::Delayed => "`spec.behavior.scaleUp` delays further pods",
+            Self::Unclear(state) => state.as_str(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_findings::Outcome;
+    use serde_json::{from_value, json};
+
+    const LOW: Step = Step { cpu: 63, memory: 72, adds: false };
+    const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };
+
+    #[test]
+    fn each_promised_target_is_exceeded_alone() {
+        for (cpu, memory, expected) in [
+            (Some(70), Some(80), vec![(63, 72, false), (82, 72, true), (63, 94, true)]),
+            (Some(50), None, vec![(45, 0, false), (59, 0, true)]),
+            (None, None, vec![]),
+        ] {
+            let found: Vec<_> = steps(cpu, memory).iter().map(|step| (step.cpu, step.memory, step.adds)).collect();
+            assert_eq!(found, expected);
+        }
+    }
+
+    #[test]
+    fn a_decision_counts_only_at_the_simulated_usage() {
+        let valid = "ValidMetricFound";
+        // Columns: the memory usage that the autoscaler sees, its conditions, its current and desired replicas, the
+        // workload's ready and desired pods, and the expected decision.
+        for (memory, reasons, (current, desired), pods, expected) in [
+            (Some(93), vec![valid], (3, 4), (3, 4), Some(true)),
+            (Some(94), vec![valid], (3, 3), (3, 3), Some(false)),
+            (Some(72), vec![valid], (3, 4), (3, 4), None),
+            (None, vec![valid], (3, 3), (3, 3), None),
+            (Some(94), vec!["FailedGetResourceMetric"], (3, 3), (3, 3), None),
+            (Some(94), vec![valid, "ScaleUpStabilized"], (3, 3), (3, 3), None),
+            // Three undecided cases: the pod is not added yet, the pod was added earlier, and one pod is not ready.
+            (Some(94), vec![valid], (3, 4), (3, 3), None),
+            (Some(94), vec![valid], (4, 4), (4, 4), None),
+            (Some(94), vec![valid], (3, 3), (2, 3), None),
+        ] {
+            let metrics = [("cpu", Some(63)), ("memory", memory)].map(|(name, percent)| {
+                json!({"type": "Resource", "resource": {"name": name, "current": {"averageUtilization": percent}}})
+            });
+            let conditions = reasons.iter().map(|reason| json!({"type": "Any", "status": "True", "reason": reason}));
+            let conditions: Vec<_> = conditions.collect();
+            let status = json!({"currentReplicas": current, "desiredReplicas": desired,
+                "currentMetrics": metrics, "conditions": conditions});
+            let found = decision(&from_value(status.clone()).unwrap(), HIGH, 3, Some(pods));
+            assert_eq!(found.ok(), expected, "{status} {pods:?}");
+        }
+    }
+
+    #[test]
+    fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
+        let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
+        for (low, high, outcome) in [
+            (Ok(false), Ok(true), Outcome::Passed),
+            (Ok(true), Err(open(false)), Outcome::Failed),
+            (Ok(false), Ok(false), Outcome::Failed),
+            (Ok(false), Err(open(true)), Outcome::Skipped),
+            (Err(open(true)), Err(open(false)), Outcome::Inconclusive),
+        ] {
+            let check = Check::new("autoscaler.load", THRESHOLDS, "p");
+            assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Observes how pods terminate during a rollout. Requests through a Service only rarely reach a pod that stops serving
+//! too early, so a second client sends its requests directly to one pod.
+//!
+//! - [`requests`]: whether that pod serves for as long as Services may send it requests
+//! - [`pods`]: when pods began to terminate, and whether they had to be killed
+
+mod pods;
+mod requests;
+
+pub use pods::Shutdowns;
+pub use requests::{DirectRequests, FailedWhileTerminating};
+
+use crate::clients::allowance::{self, Server};
+use crate::clients::client::SERVICES;
+use crate::clients::{Fleet, Load, now_us};
+use crate::experiments::experiment::moments::{Moments, Stop};
+use crate::experiments::fault::releases::GONE_WITHIN;
+use futures::StreamExt;
+use gauntlet_cluster::images::is_substitute;
+use gauntlet_cluster::ready::{is_ready, port_of};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::view::{Snapshot, pod_changes};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::{Error, built_in_check};
+use gauntlet_manifests::certificate::ServerCertificate;
+use gauntlet_manifests::endpoint::{self, Endpoint};
+use gauntlet_manifests::selector;
+use gauntlet_model::Situation;
+use gauntlet_model::contract::objective::Percent;
+use gauntlet_recording::Subject;
+use k8s_openapi::api::core::v1::{Container, Pod};
+use kube::ResourceExt;
+use pods::{STOPS_IN_TIME, Termination, Terminations};
+use requests::{REQUESTS_PER_SECOND, SERVES_WHILE_TERMINATING};
+use serde_json::json;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Checks that pods shut down gracefully when the experiment's restarts replace them.
+pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
+    let (sender, terminations) = watch::channel(Terminations::default());
+    let mut changes = pod_changes(ctx.access());
+    let follow = async {
+        while let Some(pod) = changes.next().await {
+            sender.send_modify(|observed| observed.observe(pod, now_us()));
+        }
+    };
+    let before = ctx.view().snapshot();
+    let work = async {
+        check_requests(ctx, &before, &terminations, moments).await?;
+        check_ends(ctx, &before, terminations.clone()).await;
+        Ok(())
+    };
+    tokio::select! {
+        () = follow => Err(Error::harness("the watch of the pods ended during the restart").into()),
+        done = work => done,
+    }
+}
+
+/// One pod of a Service.
+struct Member<'a> {
+    service: &'a Endpoint,
+    pod: Arc<Pod>,
+    /// The same request as for the Service, but sent to the pod's own address.
+    direct: Endpoint,
+}
+
+impl<'a> Member<'a> {
+    /// Chooses a ready pod behind the endpoint. Returns `None` if the endpoint has fewer than two replicas, is not
+    /// served by a real program, or is allowed to fail some requests.
+    fn for_endpoint(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
+        let promised = allowance::promised_errors(ctx, service, &Situation::Restarted, true);
+        let allowed = promised.unwrap_or_else(|| allowance::default_errors(ctx, Some(service)));
+        if service.replicas < 2 || allowed != Percent(0.0) || Server::for_endpoint(ctx, service) != Server::Program {
+            return None;
+        }
+        let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;
+        let ready =
+            snapshot.pods.iter().filter(|pod| is_ready(pod) && pod.namespace().as_ref() == Some(&service.namespace));
+        let pod =
+            ready.filter(|pod| selector::carries(pod.labels(), &service.labels)).max_by_key(|pod| pod.name_any())?;
+        let address = pod.status.as_ref()?.pod_ip.clone()?;
+        let socket = SocketAddr::new(address.parse().ok()?, port_of(pod, &members.port)?.try_into().ok()?);
+        let (scheme, rest) = service.url.split_once("://")?;
+        let direct = Endpoint {
+            name: format!("{} ({})", service.name, pod.name_any()),
+            url: format!("{scheme}://{socket}{}", rest.find('/').map_or("", |at| &rest[at..])),
+            address: Some(address),
+            ends_at_failure: true,
+            certificate: ServerCertificate::Any,
+            requests_per_second: Some(REQUESTS_PER_SECOND),
+            ..service.clone()
+        };
+        Some(Self { service, pod: pod.clone(), direct })
+    }
+}
+
+async fn check_requests(
+    ctx: &ScenarioContext,
+    before: &Snapshot,
+    terminations: &watch::Receiver<Terminations>,
+    moments: Moments<'_>,
+) -> Result<(), Stop> {
+    let members: Vec<Member<'_>> =
+        ctx.endpoints.iter().filter_map(|endpoint| Member::for_endpoint(ctx, endpoint, before)).collect();
+    if members.is_empty() {
+        return moments.recovered().await.map(drop);
+    }
+    let probing = ctx.with_endpoints(members.iter().map(|member| member.direct.clone()).collect());
+    let fleet = Fleet::requesting(&probing, "pods", Load::USUAL, probing.endpoints.to_vec()).await?;
+    moments.recovered().await?;
+    let histories = fleet.finish_without_series().await?;
+    for Member { service, pod, direct } in members {
+        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|termination| termination.begun_us) else {
+            continue;
+        };
+        let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
+        let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
+        let input =
+            DirectRequests { check, client: SERVICES.to_owned(), endpoint: direct.name, pod: pod.name_any(), begun_us };
+        histories.judge(ctx, &input).into_iter().for_each(|result| ctx.record(ctx.unless_starved(result)));
+    }
+    Ok(())
+}
+
+/// Waits until a pod of each workload has terminated, and checks that no container had to be killed at the end of its
+/// grace period. Containers that run a substitute, such as a stub, are not judged.
+async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
+    let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.overlay_contract().contract.images);
+    let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
+    let workload_ends = |workload: &WorkloadRef, observed: &Terminations| -> Vec<Termination> {
+        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| observed.for_pod(pod).cloned()).collect()
+    };
+    let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|workload| workload.is_serving()).collect();
+    let are_decided = |observed: &Terminations| {
+        workloads
+            .iter()
+            .map(|workload| workload_ends(workload, observed))
+            .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
+    };
+    // Pods that still run after the timeout are reported without a pass or a failure.
+    drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
+    for workload in &workloads {
+        let check = ctx.check(STOPS_IN_TIME, built_in_check::STOPS.id).about(Subject::workload(&workload.name));
+        let observed = workload_ends(workload, &terminations.borrow());
+        ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), observed, is_real));
+    }
+}

@@ -1,0 +1,99 @@
+//! The placeholder that stands for the calls between workloads.
+
+use crate::experiments::calls::edges::{self, Dependency};
+use crate::experiments::calls::{self, NoDependencies};
+use crate::experiments::experiment::checks::outages::was_restarted;
+use crate::experiments::fault::victims::{name_of, refers_to};
+use crate::experiments::schedule::{Calls, CallsAre, EACH, Fault, Step};
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::{Error, Finding, findings};
+use std::collections::BTreeMap;
+
+findings! {
+    OnlyProbes = "only-probes"
+        => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
+        contract, or --get URL, to test that requests succeed again";
+}
+
+/// Whether there may be dependencies to test. Even if no calls between workloads have been seen yet, traffic from the
+/// clients may reveal some. Starting the clients just for that is worthwhile in two cases: the user has chosen the
+/// requests, or the fault is a delay, which a default run does not include.
+pub async fn may_have_any(ctx: &ScenarioContext, step: &Step) -> Result<Result<(), Finding>, Error> {
+    let is_delay = step.calls().any(|calls| matches!(calls.are, CallsAre::Delayed(_)));
+    let has_any = is_delay || calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();
+    Ok(if has_any { Ok(()) } else { Err(NoDependencies.into()) })
+}
+
+/// The turns of the dependencies between the two ends that the step names. A dependency whose caller was already
+/// restarted is left out, since another fault would show nothing new.
+pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
+    let Some(Fault::Calls(written)) = step.faults_with_placeholder().next() else { return Ok(vec![]) };
+    let fault = |dependency: &Dependency| {
+        Fault::Calls(Calls {
+            from: name_of(ctx, &dependency.caller),
+            to: name_of(ctx, &dependency.callee),
+            ports: if written.ports.is_empty() {
+                dependency.ports.iter().copied().collect()
+            } else {
+                written.ports.clone()
+            },
+            are: written.are,
+        })
+    };
+    let is_end =
+        |end: &str, workload: &WorkloadRef| end.contains('$') || refers_to(end, &workload.namespace, &workload.name);
+    let mut found = calls::find(ctx).await?;
+    found.retain(|dependency| is_end(&written.from, &dependency.caller) && is_end(&written.to, &dependency.callee));
+    if found.is_empty() {
+        ctx.inapplicable(NoDependencies);
+    } else if !calls::has_real_requests(ctx) {
+        ctx.remark(OnlyProbes);
+    }
+    let mut turns = Vec::new();
+    for group in grouped(found, written.from == EACH, written.to == EACH) {
+        let faults: Vec<Fault> = group.iter().filter(|dependency| !was_restarted(ctx, dependency)).map(fault).collect();
+        turns.extend((!faults.is_empty()).then(|| step.with_faults_in_place(&faults)));
+    }
+    Ok(turns)
+}
+
+/// The dependencies that fail together. With `each_callee`, a caller loses one callee at a time, and callers that do
+/// not affect each other share a turn unless `each_caller` is set too.
+fn grouped(all: Vec<Dependency>, each_caller: bool, each_callee: bool) -> Vec<Vec<Dependency>> {
+    let mut groups: BTreeMap<Option<WorkloadRef>, Vec<Dependency>> = BTreeMap::new();
+    for dependency in all {
+        let caller = if each_caller { Some(dependency.caller.clone()) } else { None };
+        groups.entry(caller).or_default().push(dependency);
+    }
+    if each_callee {
+        groups.values().flat_map(|group| edges::independent(group)).collect()
+    } else {
+        groups.into_values().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_end_is_taken_in_turn_if_it_is_written_as_each() {
+        let calls = |(caller, callee)| Dependency {
+            caller: WorkloadRef::new("Deployment", "shop", caller),
+            callee: WorkloadRef::new("Deployment", "shop", callee),
+            ports: [].into(),
+        };
+        for (each_caller, each_callee, expected) in [
+            (false, false, "ax ay bx"),
+            (false, true, "ax bx; ay"),
+            (true, false, "ax ay; bx"),
+            (true, true, "ax; ay; bx"),
+        ] {
+            let groups = grouped([("a", "x"), ("a", "y"), ("b", "x")].map(calls).into(), each_caller, each_callee);
+            let ends = |dependency: &Dependency| format!("{}{}", dependency.caller.name, dependency.callee.name);
+            let turns = groups.iter().map(|group| group.iter().map(ends).collect::<Vec<_>>().join(" "));
+            assert_eq!(turns.collect::<Vec<_>>().join("; "), expected);
+        }
+    }
+}
