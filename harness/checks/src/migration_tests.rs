@@ -1,8 +1,8 @@
 //! Tests that each name of early schema 3 is read as its successor, and that late schema 3 is left alone.
 
+use crate::SavedInput;
 use crate::input::{LoadControl, Writes};
 use crate::startup::NotStarted;
-use crate::{READERS, SavedInput};
 use gauntlet_findings::finding::ExternalCause;
 use gauntlet_histories::history::{History, Reply};
 use gauntlet_recording::event::{self, SCHEMA};
@@ -219,7 +219,7 @@ fn renamed_inputs_are_judged() {
         json!({"judgement": {"faults": [], "situations": [[1, {"kind": "cut-off-from-clients", "name": "db-0"}]],
             "workloads": {}, "writers": [], "demands": [demand]}}),
     ] {
-        let judge = |input| SavedInput { histories: [].into(), input }.judge(READERS, &[].into());
+        let judge = |input| SavedInput { histories: [].into(), input }.judge(&[].into());
         assert!(judge(old.clone()).is_err(), "{old}");
         judge(Format::EarlySchema3.input(old).unwrap()).unwrap();
     }

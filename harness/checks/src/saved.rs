@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 pub type HistoryOf<'a, 'h> = &'a dyn Fn(&str) -> Option<&'h History>;
 
 /// The recorded input of a check. The check's results are computed from this value and from client histories alone,
-/// without I/O. [`check_inputs!`](crate::check_inputs!) implements the trait.
+/// without I/O. The list in the crate's root implements the trait.
 pub trait CheckInput: Serialize + DeserializeOwned {
     /// The name of this kind of input in a saved run.
     const KIND: &'static str;
@@ -26,10 +26,10 @@ pub trait CheckInput: Serialize + DeserializeOwned {
 
 /// A function that computes the results of a saved input again. It returns `None` if the input is not of the kind that
 /// the function reads.
-pub type Reader = fn(&Value, HistoryOf<'_, '_>) -> Option<serde_json::Result<Checked>>;
+pub(crate) type Reader = fn(&Value, HistoryOf<'_, '_>) -> Option<serde_json::Result<Checked>>;
 
 /// The [`Reader`] of one kind of input.
-pub fn read<I: CheckInput>(saved: &Value, histories: HistoryOf<'_, '_>) -> Option<serde_json::Result<Checked>> {
+pub(crate) fn read<I: CheckInput>(saved: &Value, histories: HistoryOf<'_, '_>) -> Option<serde_json::Result<Checked>> {
     saved.get(I::KIND).map(|fields| Ok(I::deserialize(fields)?.judge(histories)))
 }
 
@@ -41,16 +41,15 @@ pub fn read<I: CheckInput>(saved: &Value, histories: HistoryOf<'_, '_>) -> Optio
 /// | `alone` | nothing |
 /// | `history` | the history of the client that the field `client` names |
 /// | `histories` | a [`HistoryOf`] for the names that the method `clients` returns |
-#[macro_export]
 macro_rules! check_inputs {
     ($($input:ty = $kind:literal, $form:ident;)*) => {
         $(impl $crate::CheckInput for $input {
             const KIND: &'static str = $kind;
-            $crate::check_inputs!(@$form);
+            $crate::saved::check_inputs!(@$form);
         })*
 
-        /// One reader for each kind of input that this module declares.
-        pub const READERS: &[$crate::saved::Reader] = &[$($crate::saved::read::<$input>),*];
+        /// One reader for each kind of input.
+        const READERS: &[$crate::saved::Reader] = &[$($crate::saved::read::<$input>),*];
     };
     (@alone) => {
         fn histories(&self) -> Vec<&str> {
@@ -80,6 +79,7 @@ macro_rules! check_inputs {
         }
     };
 }
+pub(crate) use check_inputs;
 
 /// A check input with the history files that it refers to: one line of a scenario's `check-inputs.jsonl.gz`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -98,10 +98,10 @@ impl SavedInput {
     /// Computes the results of the saved input. `files` maps file names to histories.
     ///
     /// # Errors
-    /// None of the `readers` knows the input's kind, or the input's fields do not match that kind.
-    pub fn judge(&self, readers: &[Reader], files: &BTreeMap<String, History>) -> Result<Checked, String> {
+    /// The input's kind is unknown, or the input's fields do not match that kind.
+    pub fn judge(&self, files: &BTreeMap<String, History>) -> Result<Checked, String> {
         let histories = |client: &str| files.get(self.histories.get(client)?);
-        let checked = readers.iter().find_map(|read| read(&self.input, &histories));
+        let checked = crate::READERS.iter().find_map(|read| read(&self.input, &histories));
         checked.ok_or("the input is of a kind that this version does not know")?.map_err(|error| error.to_string())
     }
 }

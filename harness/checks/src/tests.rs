@@ -653,7 +653,7 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
 fn assert_read_as_saved(input: impl CheckInput) {
     let line = serde_json::to_string(&SavedInput::new(BTreeMap::new(), &input)).unwrap();
     let read: SavedInput = serde_json::from_str(&line).unwrap();
-    assert_eq!(read.judge(super::READERS, &BTreeMap::new()), Ok(input.judge(&|_| None)), "{line}");
+    assert_eq!(read.judge(&BTreeMap::new()), Ok(input.judge(&|_| None)), "{line}");
 }
 
 #[test]

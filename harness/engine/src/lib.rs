@@ -100,5 +100,3 @@ pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};
 pub use timeout::Timeout;
-
-gauntlet_checks::check_inputs! {}

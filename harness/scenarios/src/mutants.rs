@@ -175,7 +175,7 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
             gauntlet_engine::histories::saved_inputs(&directory, gauntlet_recording::migration::Format::Current)
                 .unwrap()
                 .unwrap();
-        let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
+        let judged = inputs.iter().map(|saved| saved.judge(&histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_findings::Outcome::Passed);
         let found: BTreeSet<String> = others

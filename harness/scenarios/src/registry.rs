@@ -6,7 +6,6 @@ use crate::experiments::built_in::{self, BuiltIn};
 use crate::experiments::custom;
 use crate::inspections::{deployment, ingress, monitoring, security};
 use crate::network;
-use gauntlet_checks::saved::Reader;
 use gauntlet_engine::Scenario;
 use gauntlet_findings::Error;
 use gauntlet_findings::problem::Problems;
@@ -77,19 +76,6 @@ pub fn sections() -> Vec<Section> {
         }
     }
     sections
-}
-
-/// The readers that re-evaluate the saved inputs of all checks.
-pub fn readers() -> Vec<Reader> {
-    [
-        gauntlet_checks::READERS,
-        gauntlet_engine::READERS,
-        crate::clients::READERS,
-        crate::experiments::READERS,
-        crate::backups::READERS,
-        network::READERS,
-    ]
-    .concat()
 }
 
 /// Parses and checks a contract with all of its sections. `file` is its name in messages.

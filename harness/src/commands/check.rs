@@ -72,7 +72,6 @@ fn recheck_inputs(
     let Some((inputs, histories)) = histories::saved_inputs(&directory.scenario(scenario), format)? else {
         return Ok(None);
     };
-    let readers = gauntlet_scenarios::registry::readers();
-    let checked: Result<Vec<Checked>, String> = inputs.iter().map(|saved| saved.judge(&readers, &histories)).collect();
+    let checked: Result<Vec<Checked>, String> = inputs.iter().map(|saved| saved.judge(&histories)).collect();
     checked.map(Some).map_err(|why| Error::input(format!("a saved input of a check cannot be read: {why}")))
 }

@@ -4,7 +4,7 @@
 use crate::support::{Ended, Place};
 use gauntlet_checks::input::{Allowance, LoadClient, LoadControl, Model, Writes};
 use gauntlet_checks::kinds::STEADY_STATE;
-use gauntlet_checks::{Checked, READERS, SavedInput};
+use gauntlet_checks::{Checked, SavedInput};
 use gauntlet_engine::histories;
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_histories::history::{Dump, Entry, History, Observation, Operation, Outcome, Reply, Stamp};
@@ -74,7 +74,7 @@ impl Run {
         for (part, input) in ["control", "fault"].into_iter().zip(inputs()) {
             let file = histories::write(&scenario, part, &text(&whole)).unwrap();
             let saved = SavedInput { histories: [("redis".to_owned(), file.clone())].into(), ..input };
-            checked.push(saved.judge(READERS, &[(file, history.clone())].into()).unwrap());
+            checked.push(saved.judge(&[(file, history.clone())].into()).unwrap());
             histories::save_input(&scenario, &saved, &Redactor::default()).unwrap();
         }
         std::fs::write(run.directory.join("events.jsonl"), events(&checked)).unwrap();

@@ -1,7 +1,6 @@
 //! Scenarios for scheduled backups and their restore.
 //!
 //! - `procedure`: the test procedure that all backup scenarios share
-//! - `survival`: whether the last good backup survives a failed backup Job
 //! - [`comparison`]: compares restored data with the store that was backed up
 //! - `observed`: the scenario `backup.jobs`, for CronJobs of which the contract says nothing; `archive`: compressed
 //!   files and archives; `bucket`: S3
@@ -31,14 +30,8 @@ pub mod scenario;
 pub mod section;
 pub mod settling;
 pub mod steps;
-mod survival;
 pub mod take;
 pub mod wipe;
 
 pub use kinds::OF_STORES;
 pub use observed::{BackupJobs, active_backups, suspend_schedules};
-
-gauntlet_checks::check_inputs! {
-    take::Setting = "cron-job-setting", alone;
-    survival::Survival = "backup-survival", alone;
-}

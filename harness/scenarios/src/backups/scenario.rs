@@ -73,7 +73,7 @@ impl BackupScenario {
         }
         let dataset = TestDataset::open(ctx, target.store).await?;
         let cron_job = target.cron_job(ctx).await?;
-        for setting in take::Setting::all(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
+        for setting in take::settings(&target.check(ctx, "cron-job".into()), target.backup, &cron_job) {
             ctx.check_input(setting);
         }
         if !procedure::run(ctx, &mut Documented::new(ctx, target, &dataset).await?).await? {

@@ -3,6 +3,7 @@
 use super::names;
 use super::section::Backup;
 use crate::backups::job_end::await_end;
+use gauntlet_checks::cron_jobs::Setting;
 use gauntlet_checks::startup::{Delay, delayed};
 use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::jobs::{self, Ended};
@@ -11,16 +12,16 @@ use gauntlet_cluster::startup::{self, Existing, late_policies, may_be_too_early,
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::error::WithContext;
-use gauntlet_findings::finding::{OtherValue, TimedOut};
+use gauntlet_findings::finding::TimedOut;
 use gauntlet_findings::{Error, Finding, findings, words};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
 use gauntlet_model::contract::workload::WorkloadEntry;
-use gauntlet_recording::{Check, CheckKind, CheckResult, Subject, check_kinds};
+use gauntlet_recording::{Check, CheckKind, Subject, check_kinds};
 use gauntlet_stores::driver;
 use k8s_openapi::api::batch::v1::CronJob;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -121,30 +122,15 @@ impl<'a> Target<'a> {
     }
 }
 
-/// The actual value of one of the CronJob's settings, and the value that the contract promises.
-#[derive(Serialize, Deserialize)]
-pub struct Setting {
-    check: Check,
-    expected: Value,
-    found: Value,
-}
-
-impl Setting {
-    /// Pairs the CronJob's `schedule` and `suspend` with the values that the contract promises. `check` must have the
-    /// store as its subject.
-    pub fn all(check: &Check, backup: &Backup, cron_job: &CronJob) -> [Self; 2] {
-        let spec = json!(cron_job.spec);
-        let setting =
-            |name, expected, found| Self { check: check.named(name).when(Situation::NoFault), expected, found };
-        let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
-        let schedule = setting(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
-        [schedule, setting(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)]
-    }
-
-    pub fn check(&self) -> CheckResult {
-        let finding = OtherValue { expected: self.expected.to_string(), found: self.found.to_string() };
-        if self.expected == self.found { self.check.passed(finding) } else { self.check.failed(finding) }
-    }
+/// Pairs the CronJob's `schedule` and `suspend` with the values that the contract promises. `check` must have the
+/// store as its subject.
+pub fn settings(check: &Check, backup: &Backup, cron_job: &CronJob) -> [Setting; 2] {
+    let spec = json!(cron_job.spec);
+    let setting =
+        |name, expected, found| Setting { check: check.named(name).when(Situation::NoFault), expected, found };
+    let is_suspended = json!(spec["suspend"].as_bool().unwrap_or(false));
+    let schedule = setting(BACKUP_SCHEDULE, json!(backup.schedule), spec["schedule"].clone());
+    [schedule, setting(BACKUP_NOT_SUSPENDED, json!(false), is_suspended)]
 }
 
 /// Builds a Job with this name from the backup's CronJob, without creating it.
@@ -282,7 +268,7 @@ mod tests {
             spec.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
             let cron_job: CronJob = serde_json::from_value(json!({"metadata": {}, "spec": spec})).unwrap();
             let check = Check::new("s", "cron-job", "p");
-            let results = Setting::all(&check, backup, &cron_job).map(|setting| setting.check());
+            let results = settings(&check, backup, &cron_job).map(|setting| setting.check());
             // The checks must not be tied to a fault. Otherwise a wrong schedule would be reported only if the scenario
             // later proved that its fault, the deletion of the data, took effect.
             assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));

@@ -3,7 +3,7 @@
 use super::fields::{spec_field, with_value};
 use super::lint_findings::named_path;
 use super::suspects::FailedCheck;
-use crate::experiments::replacement::StaleSettings;
+use gauntlet_checks::releases::StaleSettings;
 use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_engine::startup::NotAccepted;

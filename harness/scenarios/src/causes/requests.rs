@@ -2,7 +2,7 @@
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{FailedCheck, pods_of};
-use crate::experiments::experiment::checks::termination::FailedWhileTerminating;
+use gauntlet_checks::direct_requests::FailedWhileTerminating;
 use gauntlet_checks::findings::FailedRequests;
 use gauntlet_checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use gauntlet_checks::kinds::ALWAYS_A_POD;

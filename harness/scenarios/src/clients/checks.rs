@@ -7,6 +7,7 @@ use super::fleet::Histories;
 use super::now_us;
 use gauntlet_checks::answers::{Answers, LATE_US};
 use gauntlet_checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
+use gauntlet_checks::jobs_done::JobsDone;
 use gauntlet_checks::judge::JOBS_DONE;
 pub use gauntlet_checks::kinds::SERVICE_ANSWERS;
 use gauntlet_cluster::view::Snapshot;
@@ -15,16 +16,15 @@ use gauntlet_findings::duration::micros;
 use gauntlet_findings::finding::RequestFailed;
 use gauntlet_findings::{Finding, Outcome, built_in_check, findings};
 use gauntlet_histories::checkers::TimeWindow;
-use gauntlet_histories::checkers::jobs::{JobsNotDone, not_done, refusal};
-use gauntlet_histories::history::{Attempt, History, OperationGroup};
+use gauntlet_histories::checkers::jobs::{JobsNotDone, not_done};
+use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::Situation;
 use gauntlet_model::lint::NoIngressAllowed;
-use gauntlet_recording::{Check, CheckResult, Control, Proof, Subject, check_kinds};
+use gauntlet_recording::{Check, Control, Proof, Subject, check_kinds};
 use gauntlet_stores::driver;
 use gauntlet_stores::driver::client::CONSUMER;
-use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 check_kinds! {
@@ -86,33 +86,6 @@ pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Sit
             ctx.record(if result.finding.is::<RequestFailed>() { ctx.unless_starved(result) } else { result });
         }
     }
-}
-
-#[derive(Serialize, Deserialize)]
-pub(crate) struct JobsDone {
-    check: Check,
-    pub client: String,
-    /// Where jobs are submitted.
-    url: String,
-    done_state: String,
-    done_within: Duration,
-    tolerated_percent: u64,
-}
-
-impl JobsDone {
-    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
-        let refused =
-            refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
-        let found = refused.map(Finding::from).or_else(|| not_done(history?, &self.done_state, self.done_within))?;
-        (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.failed(found))
-    }
-}
-
-/// Whether at most `percent` of the jobs were late or ended in a wrong state. No other finding is tolerated.
-fn is_tolerated(finding: &Finding, percent: u64) -> bool {
-    finding
-        .read::<JobsNotDone>()
-        .is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
 }
 
 /// Checks that no request of the `group` succeeded during the `window`, in which the store had no quorum.
@@ -297,18 +270,4 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
 pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
     let group = OperationGroup::Service(endpoint.name.clone());
     move |attempt| attempt.group.as_ref() == Some(&group)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn late_and_failed_jobs_share_one_tolerance() {
-        for (late, failed, percent, expected) in [(1, 0, 0, false), (3, 2, 5, true), (3, 3, 5, false)] {
-            let finding =
-                Finding::from(JobsNotDone { of: 100, states: [("failed".into(), failed)].into(), late, limit_us: 1 });
-            assert_eq!(is_tolerated(&finding, percent), expected, "{late} {failed} {percent}");
-        }
-    }
 }

@@ -29,8 +29,3 @@ pub use gauntlet_stores::clients::{
 };
 pub use period::{BETWEEN_FAULTS, PLANNED_STEPS, StatedLimits};
 pub use start::{ClientsStalled, Started, probe_endpoints, start_all};
-
-gauntlet_checks::check_inputs! {
-    checks::JobsDone = "jobs-done", history;
-    judgement::AlwaysAPod = "always-a-pod", alone;
-}

@@ -28,33 +28,3 @@ mod placement;
 pub mod replacement;
 pub mod schedule;
 pub mod search;
-
-use experiment::checks;
-
-gauntlet_checks::check_inputs! {
-    drain::exhaustion::PdbAnswers = "pdb-answers", alone;
-    drain::exhaustion::IdlePdb = "idle-pdb", alone;
-    drain::floor::QuorumCover = "quorum-cover", alone;
-    checks::outages::Restarts = "caller-restarts", alone;
-    checks::slow::Speeds = "speeds", alone;
-    checks::slow::DelayedRequests = "delayed-requests", alone;
-    checks::disk::FailedWrites = "failed-writes", alone;
-    checks::workers::InterruptedRuns = "interrupted-runs", history;
-    checks::termination::DirectRequests = "direct-requests", history;
-    checks::termination::Shutdowns = "shutdowns", alone;
-    checks::pvcs::PvcUsage = "pvc-usage", alone;
-    experiment::nodes::LostPodsAvoided = "lost-pods-avoided", history;
-    experiment::nodes::FurtherEviction = "further-eviction", alone;
-    experiment::nodes::Scheduled = "scheduled", alone;
-    checks::certificates::Presented = "presented", alone;
-    checks::reapply::Changes = "changes", alone;
-    replacement::old_pods::Answering = "old-pods", alone;
-    replacement::stale::KeptPods = "kept-pods", alone;
-    checks::zones::ZoneSpread = "zone-spread", alone;
-    checks::zones::ZoneQuorum = "zone-quorum", alone;
-    autoscaler::load::ScaleUp = "scale-up", alone;
-    autoscaler::load::Maximum = "maximum", alone;
-    autoscaler::pace::Pace = "scale-up-pace", alone;
-    autoscaler::scale_down::Removals = "removals", alone;
-    autoscaler::thresholds::Decisions = "thresholds", alone;
-}

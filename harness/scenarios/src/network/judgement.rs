@@ -5,7 +5,7 @@ use super::plan::Planned;
 use super::predictions::Prediction;
 use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
-use super::warnings::{Concern, Suspects};
+use gauntlet_checks::suspect_connections::{Concern, Suspects};
 use gauntlet_cluster::probe::Target;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Outcome;

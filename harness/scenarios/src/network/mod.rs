@@ -7,7 +7,7 @@
 //! - `probes`: which probes and control probes each pod runs
 //! - `declared`, `needs`, `stores`, `service_ports`: the connections that the deployment needs
 //! - `ruling`, `restrictions`, `predictions`: what its policies say of each cell, and what they were meant to say
-//! - `judgement`, `warnings`: turn the results of probes into check results and warnings
+//! - `judgement`: turns the results of probes into check results and warnings
 //! - `matrix`: the scenario
 //! - `prober`: describes a pod that sends or receives probes
 
@@ -28,10 +28,5 @@ mod service_ports;
 mod stores;
 mod sweeps;
 mod targets;
-mod warnings;
 
 pub use matrix::NetworkMatrix;
-
-gauntlet_checks::check_inputs! {
-    warnings::Suspects = "suspect-connections", alone;
-}

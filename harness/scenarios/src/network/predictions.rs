@@ -8,7 +8,7 @@ use super::restrictions::Opening;
 use super::ruling::Ruling;
 use super::service_ports::ServicePort;
 use super::stores::Servers;
-use super::warnings::Concern;
+use gauntlet_checks::suspect_connections::Concern;
 use gauntlet_model::connections::effect::ConnectionEnd;
 use gauntlet_model::connections::policies::Policies;
 use gauntlet_model::contract::network::{Expected, Protocol};

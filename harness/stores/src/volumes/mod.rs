@@ -4,17 +4,12 @@
 pub mod own;
 pub mod section;
 
-use gauntlet_findings::findings;
 use gauntlet_recording::check_kinds;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 
 check_kinds! {
     pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
         "the volumes {subject} do not keep their pods on one node: {finding}";
-}
-
-findings! {
-    pub VolumeMoved { node: String } = "volume-moved" => format!("a pod took the volume to another node, {node}");
 }
 
 /// The two wordings with which the scheduler rejects a node because the pod's volume is on another node.

@@ -12,8 +12,8 @@
 mod outage;
 
 use crate::backups::comparison::{self, Restored};
-use crate::backups::survival::Listing;
 use async_trait::async_trait;
+use gauntlet_checks::backup_survival::Listing;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::Store;

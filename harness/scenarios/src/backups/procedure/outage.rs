@@ -3,7 +3,7 @@
 
 use super::Backups;
 use crate::backups::damaged::{BackupsRestored, INCOMPLETE_BACKUP_REPORTED};
-use crate::backups::survival::{BACKUP_SURVIVES, Survival};
+use gauntlet_checks::backup_survival::{BACKUP_SURVIVES, Survival};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;

@@ -8,27 +8,21 @@ use crate::clients::client::SERVICES;
 use crate::clients::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::clients::{Client, Fleet, Histories, allowance};
 use gauntlet_checks::answers::why_late;
-use gauntlet_checks::findings::WithoutPods;
 use gauntlet_checks::judge::{Demand, Limit, Tolerable, UNAVAILABILITY};
 use gauntlet_checks::kinds::ALWAYS_A_POD;
+use gauntlet_checks::serving::AlwaysAPod;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::{Finding, built_in_check, findings};
+use gauntlet_findings::{Finding, built_in_check};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::Situation;
+use gauntlet_recording::Subject;
 use gauntlet_recording::interval::{FaultInterval, Impact};
-use gauntlet_recording::{Check, CheckResult, Subject};
 use gauntlet_stores::driver::has_data;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
-
-findings! {
-    PodsNotWatched = "pods-not-watched" => "its pods were not watched";
-}
 
 /// The unavailability limit while some pods do not respond at all. Until a lost node or a paused pod is detected,
 /// connections still go to it, and some clients need several attempts.
@@ -257,24 +251,4 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
     };
     let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(is_request_in_window).collect();
     why_late(attempts, endpoint.requests_per_second)
-}
-
-/// Checks that an endpoint always has a ready pod while its pods are replaced in a planned disruption. Even a very
-/// short gap fails the check: the pods may run stubs that start quickly, and the gap would be longer with the real
-/// programs.
-#[derive(Serialize, Deserialize)]
-pub struct AlwaysAPod {
-    check: Check,
-    /// The longest time without a serving pod. `None` if the pods were not watched.
-    gap: Option<TimeWindow>,
-}
-
-impl AlwaysAPod {
-    pub fn check(&self) -> CheckResult {
-        match self.gap {
-            Some(gap) if gap.to_us == gap.from_us => self.check.passed(AsExpected),
-            Some(gap) => self.check.failed(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
-            None => self.check.inconclusive(PodsNotWatched),
-        }
-    }
 }

@@ -12,7 +12,6 @@ mod measurements;
 mod servers;
 
 pub(super) use data::{is_cache, may_lose_all, promise_to_recover};
-pub(super) use demands::AlwaysAPod;
 pub(super) use servers::is_of_store;
 
 use super::period::{BETWEEN_FAULTS, PLANNED_STEPS, Period};

@@ -3,7 +3,8 @@
 
 use super::pace;
 use super::replicas::ReplicaHistory;
-use super::target::{NoCpuAutoscaler, Target, record_absent, targets, timed_out};
+use super::target::{NoCpuAutoscaler, Target, record_absent, targets};
+use gauntlet_checks::autoscalers::{MAXIMUM_STARTS, Maximum, READY_WITHIN, SCALES_OUT, STALLED_AFTER, ScaleUp};
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
@@ -11,23 +12,14 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::load::LoadPods;
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::words::seconds;
 use gauntlet_findings::{Finding, built_in_check, findings};
-use gauntlet_recording::{Check, CheckResult, Metric, Subject, Unit, check_kinds, names};
+use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
-
-check_kinds! {
-    MAXIMUM_STARTS = "maximum-starts", "{subject} can run its autoscaler's maximum number of replicas",
-        "{subject} cannot reach its autoscaler's maxReplicas: {finding}";
-    SCALES_OUT = "scales-out", "the autoscaler of {subject} adds pods up to its maximum",
-        "the autoscaler of {subject} does not add pods up to its maximum: {finding}";
-}
 
 findings! {
     UseIsLimited { limited: gauntlet_model::lint::LimitedUse } = "use-is-limited" => limited.to_string();
@@ -43,12 +35,6 @@ findings! {
 
 /// The timeout for reaching the maximum. By default, an autoscaler can at least double the number of pods every 15 s.
 const SCALED_WITHIN: Duration = Duration::from_secs(300);
-
-/// Scale-up counts as stalled after this long without a new pod.
-const STALLED_AFTER: Duration = Duration::from_secs(75);
-
-/// How long the last pods may take to become ready.
-const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
 const LOAD_FACTOR: u32 = 20;
@@ -152,51 +138,6 @@ impl Target {
             quota: only_quota(&problems, unready.overdue(Instant::now())).cloned().map(Finding::from),
             is_simulated: ctx.cluster().is_simulated(),
         });
-    }
-}
-
-/// The replicas that an autoscaler wants before the load and under it.
-#[derive(Serialize, Deserialize)]
-pub struct ScaleUp {
-    check: Check,
-    before: i32,
-    wanted: i32,
-}
-
-impl ScaleUp {
-    pub fn check(&self) -> CheckResult {
-        let wanted = self.wanted;
-        if wanted <= self.before {
-            return self.check.failed(timed_out(STALLED_AFTER, format!("it wants {wanted} pods, as before")));
-        }
-        self.check.passed(AsExpected).with(Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods))
-    }
-}
-
-/// The pods of a workload at the end of the wait for its autoscaler's maximum.
-#[derive(Serialize, Deserialize)]
-pub struct Maximum {
-    check: Check,
-    /// Describes the missing pods; `None` if all pods are ready.
-    shortfall: Option<String>,
-    lacks_only_room: bool,
-    /// The refusal by a ResourceQuota, if that is the only obstacle.
-    quota: Option<Finding>,
-    is_simulated: bool,
-}
-
-impl Maximum {
-    pub fn check(&self) -> CheckResult {
-        let Some(shortfall) = self.shortfall.clone() else { return self.check.passed(AsExpected) };
-        let late = timed_out(READY_WITHIN, shortfall);
-        match &self.quota {
-            // Inconclusive, because the capacity of a simulated node is made up, and a real cluster may add nodes.
-            _ if self.lacks_only_room && self.is_simulated => self.check.inconclusive(late),
-            // Skipped, because these nodes are limited by the machine that runs the test, so a rerun would not help.
-            _ if self.lacks_only_room => self.check.skipped(late),
-            Some(quota) => self.check.failed(quota.clone()),
-            None => self.check.failed(late),
-        }
     }
 }
 

@@ -2,7 +2,8 @@
 //! minimum, after its stabilization window and as fast as its policies allow, which takes minutes.
 
 use super::replicas::ReplicaHistory;
-use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
+use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets};
+use gauntlet_checks::autoscalers::{Removals, SCALES_IN};
 use gauntlet_checks::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_checks::scaling::is_disabled;
 use gauntlet_cluster::poll::TimedOut;
@@ -10,12 +11,10 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::load::{LoadPods, Scaled};
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::words::seconds;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
 use gauntlet_model::Situation;
-use gauntlet_recording::{Check, CheckResult, check_kinds};
-use serde::{Deserialize, Serialize};
+use gauntlet_recording::Check;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -23,21 +22,8 @@ use std::time::Duration;
 pub const SCALED_DOWN: Situation =
     Situation::planned("scaled-down", "while autoscalers remove pods", "while autoscalers remove pods");
 
-check_kinds! {
-    SCALES_IN = "scales-in", "the autoscaler of {subject} removes pods after the load, down to its minimum",
-        "the autoscaler of {subject} does not remove pods as it should: {finding}";
-}
-
 findings! {
     ScaleDownDisabled = "scale-down-disabled" => "`selectPolicy: Disabled` prevents scale-down";
-    BelowMinimum { pods: u32, least: u32 } = "below-minimum"
-        => format!("{pods} pods are left, promised at least {least}");
-    RemovedTooSoon { after_us: u64, window_us: Option<u64> } = "removed-too-soon" => {
-        let promised = window_us.map_or("none".to_owned(), |us| format!("none within {}", seconds(us)));
-        format!("a pod was removed after {}, promised {promised}", seconds(*after_us))
-    };
-    RemovedTooFast { pods: u32, allowed: u32 } = "removed-too-fast"
-        => format!("{pods} pods were left at a time when its policies require at least {allowed}");
     PodsStillNeeded = "pods-still-needed" => "the autoscaler's metrics require these pods even without the load";
     SlowScaleDown { us: u64 } = "slow-scale-down" => {
         let takes = seconds(*us);
@@ -175,40 +161,5 @@ impl ScaleDownTest {
         };
         let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
         ctx.view().wait_for(&what, LONGEST_SCALE_DOWN, ctx.progress(), judge).await
-    }
-}
-
-/// The desired replicas since the end of the load, until `now`.
-#[derive(Serialize, Deserialize)]
-pub struct Removals {
-    check: Check,
-    rules: Value,
-    steps: Vec<(Duration, u32)>,
-    minimum: u32,
-    now: Duration,
-}
-
-impl Removals {
-    pub fn check(&self) -> CheckResult {
-        let check = &self.check;
-        let minimum = self.minimum;
-        let rules = ScaleDown::from_rules(&self.rules);
-        let Some(outcome) = rules.judge(&self.steps, minimum, self.now) else {
-            return check.inconclusive(timed_out(self.now, "its number of pods is changing".to_owned()));
-        };
-        match outcome {
-            ScaledDown::ToMinimum(after) => check.passed(Finding::took(after, None)),
-            ScaledDown::NotAtAll => check.passed(AsExpected),
-            ScaledDown::BelowMinimum(pods) => check.failed(BelowMinimum { pods, least: minimum }),
-            ScaledDown::TooSoon(after) => {
-                let after_us = micros(after);
-                let window_us = rules.window().map(micros);
-                check.failed(RemovedTooSoon { after_us, window_us })
-            }
-            ScaledDown::TooFast { pods, allowed } => check.failed(RemovedTooFast { pods, allowed }),
-            ScaledDown::TooLate(pods, after) => {
-                check.failed(timed_out(after, format!("{pods} pods, and its minimum is {minimum}")))
-            }
-        }
     }
 }

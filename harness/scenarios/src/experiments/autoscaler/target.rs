@@ -7,8 +7,6 @@ use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::load::Scaled;
 use gauntlet_findings::built_in_check::BuiltInCheck;
-use gauntlet_findings::duration::micros;
-use gauntlet_findings::finding::TimedOut;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
 use gauntlet_manifests::{Manifest, Manifests, list};
 use gauntlet_model::Situation;
@@ -235,10 +233,6 @@ pub fn has_autoscaler(deployment: OverlayContract<'_>, expected: &BuiltInCheck) 
 pub fn merged(deployed: &Value, promised: &Value) -> Value {
     let fields = [deployed, promised].into_iter().filter_map(Value::as_object).flatten();
     Value::Object(fields.map(|(name, value)| (name.clone(), value.clone())).collect())
-}
-
-pub fn timed_out(after: Duration, last_seen: String) -> Finding {
-    Finding::from(TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) })
 }
 
 #[cfg(test)]

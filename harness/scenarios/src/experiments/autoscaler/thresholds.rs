@@ -3,21 +3,14 @@
 //! the autoscaler, because its status shows both the usage that it saw and its decision.
 
 use super::target::{Target, targets};
+use gauntlet_checks::thresholds::{Decisions, NoDecision, Step, THRESHOLDS};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::load::LoadPods;
-use gauntlet_findings::{Error, Finding};
-use gauntlet_recording::property::{Compared, PropertyDifference};
-use gauntlet_recording::{Check, CheckResult, check_kinds};
+use gauntlet_findings::Error;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
-use serde::{Deserialize, Serialize};
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
-
-check_kinds! {
-    THRESHOLDS = "thresholds", "the autoscaler of {subject} adds pods above its promised targets, and none below",
-        "the autoscaler of {subject} does not scale at the promised thresholds: {finding}";
-}
 
 /// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.
 const DECIDES_WITHIN: Duration = Duration::from_secs(60);
@@ -25,14 +18,6 @@ const DECIDES_WITHIN: Duration = Duration::from_secs(60);
 /// Pods without metrics dampen a scale-up, so a decision not to scale up counts only if it lasts for two more
 /// evaluations.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
-
-/// A level of simulated usage, in percent of the requests, and whether the autoscaler must add pods at that level.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-struct Step {
-    cpu: u32,
-    memory: u32,
-    adds: bool,
-}
 
 /// The usage levels to try: first both resources below their promised targets, then each in turn above its target. A
 /// resource without a promise stays idle.
@@ -168,57 +153,6 @@ fn decision(
     }
 }
 
-/// The autoscaler has not decided in time.
-#[derive(Clone, Serialize, Deserialize)]
-struct NoDecision {
-    /// Whether `spec.behavior.scaleUp` was delaying the scale-up, so that the autoscaler only needed more time.
-    is_delayed: bool,
-    finding: Finding,
-}
-
-/// Whether pods were added.
-type Decision = Result<bool, NoDecision>;
-
-#[derive(Serialize, Deserialize)]
-pub struct Decisions {
-    check: Check,
-    decisions: Vec<(Step, Decision)>,
-}
-
-impl Decisions {
-    pub fn check(&self) -> CheckResult {
-        judge(&self.check, self.decisions.clone())
-    }
-}
-
-fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
-    let added = |adds: bool| if adds { "more" } else { "no more" };
-    let mut properties = Vec::new();
-    let mut differences = Vec::new();
-    let mut undecided_steps = Vec::new();
-    for (step, decision) in decisions {
-        match decision {
-            Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
-            Ok(adds) => {
-                differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
-            }
-            Err(why) => undecided_steps.push(why),
-        }
-    }
-    match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
-        _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
-        Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
-        Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
-        None => check.passed(Compared { properties, differences }),
-    }
-}
-
-impl Display for Step {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "{} % CPU and {} % memory", self.cpu, self.memory)
-    }
-}
-
 impl Display for Undecided {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -232,10 +166,8 @@ impl Display for Undecided {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_findings::Outcome;
     use serde_json::{from_value, json};
 
-    const LOW: Step = Step { cpu: 63, memory: 72, adds: false };
     const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };
 
     #[test]
@@ -276,21 +208,6 @@ mod tests {
                 "currentMetrics": metrics, "conditions": conditions});
             let found = decision(&from_value(status.clone()).unwrap(), HIGH, 3, Some(pods));
             assert_eq!(found.ok(), expected, "{status} {pods:?}");
-        }
-    }
-
-    #[test]
-    fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
-        let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
-        for (low, high, outcome) in [
-            (Ok(false), Ok(true), Outcome::Passed),
-            (Ok(true), Err(open(false)), Outcome::Failed),
-            (Ok(false), Ok(false), Outcome::Failed),
-            (Ok(false), Err(open(true)), Outcome::Skipped),
-            (Err(open(true)), Err(open(false)), Outcome::Inconclusive),
-        ] {
-            let check = Check::new("autoscaler.load", THRESHOLDS, "p");
-            assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
         }
     }
 }

@@ -7,41 +7,25 @@ use super::watch::Watcher;
 use crate::experiments::eviction::pdbs::selects;
 use futures::future::try_join_all;
 use gauntlet_checks::disruption;
+use gauntlet_checks::pdbs::{IdlePdb, PDB_LIMITS_EVICTIONS, PdbAnswers};
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::Error;
 use gauntlet_findings::built_in_check::{DRAINS, REFERS, SERVES};
-use gauntlet_findings::words::plural;
-use gauntlet_findings::{Error, findings};
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::object::Pdb;
 use gauntlet_model::contract::workload::WorkloadEntry;
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
+use gauntlet_recording::{Check, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-
-check_kinds! {
-    PDB_LIMITS_EVICTIONS = "pdb-limits-evictions", "the PDB {subject} limits evictions",
-        "the PDB {subject} does not protect its pods: {finding}";
-}
-
-findings! {
-    UsedUp { granted: usize, refused: String } = "pdb-used-up"
-        => format!("the PDB granted {}, and refused the eviction of {refused}", plural(*granted, "eviction"));
-    AllMayLeave { workload: String } = "all-may-leave" =>
-        format!("the PDB lets all pods of {workload} be evicted at once");
-    NotUsedUp { pdb: String, why: String } = "pdb-not-used-up"
-        => format!("the PDB {pdb} was not used up: {why}");
-    NoPodSelected = "no-pod-selected" => "it selects no pods";
-}
 
 /// Pods that are evicted one after the other, without waiting for any to come back.
 struct Round<'a> {
@@ -122,25 +106,6 @@ fn record_idle(ctx: &ScenarioContext, pdb: &PodDisruptionBudget, manifests: &[Ma
     let check = ctx.check(PDB_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(pdb.name_any()));
     let is_error = errors.iter().any(|error| error.breaks == REFERS && declares(error.manifest, pdb));
     ctx.check_input(IdlePdb { check, is_error });
-}
-
-/// A PDB that selects no pod of a workload.
-#[derive(Serialize, Deserialize)]
-pub struct IdlePdb {
-    /// The check, whose subject is the PDB.
-    check: Check,
-    /// Whether the manifests show that the PDB will never select a pod.
-    is_error: bool,
-}
-
-impl IdlePdb {
-    pub fn check(&self) -> CheckResult {
-        if self.is_error {
-            return self.check.failed(NoPodSelected);
-        }
-        let why = "it selects no pod of a workload that drains evict".to_owned();
-        self.check.skipped(NotUsedUp { pdb: self.check.subject_name().to_owned(), why })
-    }
 }
 
 impl Round<'_> {
@@ -234,31 +199,6 @@ impl Answers {
             refused: selected_names(refused),
             unprotected: unprotected.clone(),
             obstacle: obstacle.clone(),
-        }
-    }
-}
-
-/// The [`Answers`] for the pods of one PDB. `granted` and `refused` hold the names of pods.
-#[derive(Serialize, Deserialize)]
-pub struct PdbAnswers {
-    check: Check,
-    granted: Vec<String>,
-    refused: Vec<String>,
-    unprotected: Option<String>,
-    obstacle: Option<String>,
-}
-
-impl PdbAnswers {
-    pub fn check(&self) -> CheckResult {
-        let granted = self.granted.len();
-        let all_granted = || format!("it let {} go, and no other one was left to evict", plural(granted, "pod"));
-        match (&self.unprotected, self.refused.first()) {
-            (Some(workload), _) => self.check.warning(AllMayLeave { workload: workload.clone() }),
-            (None, Some(pod)) => self.check.passed(UsedUp { granted, refused: pod.clone() }),
-            (None, None) => self.check.skipped(NotUsedUp {
-                pdb: self.check.subject_name().to_owned(),
-                why: self.obstacle.clone().unwrap_or_else(all_granted),
-            }),
         }
     }
 }

@@ -3,6 +3,7 @@
 
 use crate::clients::Fleet;
 use crate::experiments::eviction::pdbs::selects;
+use gauntlet_checks::pdbs::QuorumCover;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
@@ -12,12 +13,11 @@ use gauntlet_model::contract::store::Store;
 use gauntlet_model::contract::workload::WorkloadEntry;
 use gauntlet_model::contract::{OverlayContract, policy};
 use gauntlet_recording::status::Quorum;
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
+use gauntlet_recording::{Subject, check_kinds};
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,14 +28,10 @@ check_kinds! {
 findings! {
     QuorumUnknown { why: String } = "quorum-unknown" =>
         format!("the members do not report the size of their quorum: {why}");
-    NoneToSpare { need: String } = "none-to-spare" => format!("no PDB can keep its quorum: {need}");
     PdbIgnoresRoles { pdb: String, allowed: usize } = "pdb-ignores-roles" => format!(
         "the PDB {pdb} lets {allowed} pods be evicted at once: they may be a whole shard, or too many \
          primaries for a failover"
     ) => "{finding}";
-    NoPdbForQuorum { need: String } = "no-pdb-for-quorum"
-        => format!("no PDB selects its pods, so drains may evict all of them at once: {need}")
-        => "{subject} may lose its quorum: {finding}";
 }
 
 /// How long a store may take to report its quorum. This allows for a leader election that an earlier scenario may have
@@ -148,33 +144,6 @@ fn required_floor<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum
     }
     ctx.note(format!("{}: {need}{}", floor.name(), if has_pdb { "" } else { "; no PDB selects them" }));
     Some(floor)
-}
-
-/// Whether the PDBs can protect a store's quorum, as far as can be told before any eviction.
-#[derive(Serialize, Deserialize)]
-pub struct QuorumCover {
-    check: Check,
-    /// A description of how many pods the store needs, and why.
-    need: String,
-    needed: u32,
-    spare: u32,
-    /// Whether no PDB selects the store's pods, although the store could spare a member.
-    lacks_pdb: bool,
-    beyond_critical: Option<Finding>,
-}
-
-impl QuorumCover {
-    pub fn check(&self) -> Option<CheckResult> {
-        let need = self.need.clone();
-        if self.spare == 0 {
-            Some(self.check.skipped(NoneToSpare { need }))
-        } else if self.lacks_pdb {
-            let hint = format!("add a PodDisruptionBudget with minAvailable: {}", self.needed);
-            Some(self.check.warning(Finding::from(NoPdbForQuorum { need }).hint(&hint)))
-        } else {
-            self.beyond_critical.clone().map(|finding| self.check.warning(finding))
-        }
-    }
 }
 
 /// A warning if the PDB keeps the quorum, but allows enough evictions at once to take a critical set of members, such

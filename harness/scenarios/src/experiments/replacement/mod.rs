@@ -12,4 +12,3 @@ pub mod old_pods;
 pub mod stale;
 
 pub use new_client::DATA_KEPT;
-pub use stale::StaleSettings;

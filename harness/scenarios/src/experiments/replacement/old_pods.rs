@@ -1,47 +1,18 @@
 //! Whether pods of the previous release still serve clients after an upgrade.
 
+use gauntlet_checks::releases::Answering;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::findings;
-use gauntlet_findings::words::list;
 use gauntlet_manifests::selector::service_selects;
-use gauntlet_recording::{Check, CheckResult, check_kinds};
+use gauntlet_recording::Check;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-check_kinds! {
-    pub SERVED_BY_RELEASE = "served-by-release", "no pod of the previous release still answers";
-}
-
-findings! {
-    OldPods { services: BTreeMap<String, Vec<String>> } = "old-pods" => {
-        let answered = services.iter().map(|(service, workloads)| format!("{service} by {}", list(workloads)));
-        let answered: Vec<String> = answered.collect();
-        format!("Services are served by workloads that are not in the release: {}", answered.join("; "))
-    };
-}
-
-/// The workloads of the previous release that are behind each Service of the new one.
-#[derive(Serialize, Deserialize)]
-pub struct Answering {
-    check: Check,
-    services: BTreeMap<String, Vec<String>>,
-}
-
-impl Answering {
-    /// `objects` are the objects of the new release, and `old` are the workloads that it should have removed.
-    pub fn new(check: Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> Self {
-        Self { check, services: answered_by(old, objects, snapshot) }
-    }
-
-    pub fn check(&self) -> CheckResult {
-        let services = self.services.clone();
-        if services.is_empty() { self.check.passed(AsExpected) } else { self.check.failed(OldPods { services }) }
-    }
+/// `objects` are the objects of the new release, and `old` are the workloads that it should have removed.
+pub fn answering(check: Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> Answering {
+    Answering { check, services: answered_by(old, objects, snapshot) }
 }
 
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.

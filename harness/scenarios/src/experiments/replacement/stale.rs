@@ -2,55 +2,17 @@
 //! restarted the pods.
 
 use super::configuration::Configuration;
+use gauntlet_checks::releases::{KeptPods, KeptWorkload, KeyUse};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::{Finding, findings};
 use gauntlet_manifests::list;
-use gauntlet_recording::{Check, CheckResult, Subject};
+use gauntlet_recording::Check;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-findings! {
-    pub StaleSettings { object: String, keys: Vec<String>, workload: String, through: KeyUse } = "stale-settings"
-        => format!(
-            "{object} changed ({}), but the pods of {workload} were not restarted: {}",
-            keys.join(", "),
-            through.consequence()
-        )
-        => "{finding}";
-    LeftToController { annotation: String } = "left-to-controller"
-        => format!("its settings changed, and the annotation {annotation} leaves the restart to a controller");
-}
-
-const ADVICE: &str = "put a checksum of the data into an annotation of the pod template, or into the object's name";
-
 /// Parts of the annotations that ask a controller to restart a workload when its settings change.
 const RELOADERS: [&str; 3] = ["reloader.stakater.com/", "wave.pusher.com/", "configmap.fabric8.io/"];
-
-/// How a pod reads a key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum KeyUse {
-    Variable,
-    SubPath,
-    InitContainer,
-    /// The kubelet updates the file, and the program may or may not read it again.
-    Volume,
-}
-
-impl KeyUse {
-    fn consequence(self) -> &'static str {
-        match self {
-            Self::Variable => "their variables keep the old values",
-            Self::SubPath => "files that are mounted with subPath keep the old content",
-            Self::InitContainer => "only an init container reads it, which saw the old content",
-            Self::Volume => "they keep the old settings, unless the program reads its files again",
-        }
-    }
-}
 
 /// The use of a ConfigMap or Secret by a pod.
 #[derive(Debug)]
@@ -76,68 +38,28 @@ pub fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) ->
     staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
 }
 
-/// The workloads that have [old pods](has_old_pod) after a release.
-#[derive(Serialize, Deserialize)]
-pub struct KeptPods {
-    check: Check,
-    workloads: Vec<KeptWorkload>,
+pub fn kept_pods(check: Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> KeptPods {
+    KeptPods { check, workloads: kept.iter().filter_map(|workload| kept_workload(workload, before, now)).collect() }
 }
 
-#[derive(Serialize, Deserialize)]
-struct KeptWorkload {
-    kind: String,
-    name: String,
-    /// The annotation that asks a controller to restart the workload when its settings change.
-    reloader: Option<String>,
-    /// The changed keys, grouped by how the pods read them and by the object that holds them.
-    changed: Vec<((KeyUse, String), BTreeSet<String>)>,
-}
-
-impl KeptPods {
-    pub fn new(check: Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> Self {
-        Self { check, workloads: kept.iter().filter_map(|workload| KeptWorkload::new(workload, before, now)).collect() }
+/// Returns `None` if the workload keeps old pods on purpose, through its update strategy or the strategy's
+/// `partition`.
+fn kept_workload(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<KeptWorkload> {
+    let object = now.workload(workload);
+    let is_manual = object["spec"]["updateStrategy"]["type"] == "OnDelete";
+    if is_manual || !before.changed_template(now, workload).is_empty() {
+        return None;
     }
-
-    pub fn check(&self) -> Vec<CheckResult> {
-        let results: Vec<_> = self.workloads.iter().flat_map(|workload| workload.results(&self.check)).collect();
-        if results.is_empty() { vec![self.check.passed(AsExpected)] } else { results }
-    }
-}
-
-impl KeptWorkload {
-    /// Returns `None` if the workload keeps old pods on purpose, through its update strategy or the strategy's
-    /// `partition`.
-    fn new(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<Self> {
-        let object = now.workload(workload);
-        let is_manual = object["spec"]["updateStrategy"]["type"] == "OnDelete";
-        if is_manual || !before.changed_template(now, workload).is_empty() {
-            return None;
+    let mut stale: BTreeMap<(KeyUse, String), BTreeSet<String>> = BTreeMap::new();
+    for used in uses(&object["spec"]["template"]["spec"]) {
+        let Use { kind, name, through, .. } = used;
+        let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
+        for changed in changed.into_iter().filter(|key| used.reads(key)) {
+            stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
         }
-        let mut stale: BTreeMap<(KeyUse, String), BTreeSet<String>> = BTreeMap::new();
-        for used in uses(&object["spec"]["template"]["spec"]) {
-            let Use { kind, name, through, .. } = used;
-            let changed = before.changed_keys(now, [kind, &workload.namespace, name]);
-            for changed in changed.into_iter().filter(|key| used.reads(key)) {
-                stale.entry((through, format!("{kind} {name}"))).or_default().insert(changed);
-            }
-        }
-        let WorkloadRef { kind, name, .. } = workload.clone();
-        Some(Self { kind, name, reloader: reloader(object), changed: Vec::from_iter(stale) })
     }
-
-    fn results(&self, check: &Check) -> Vec<CheckResult> {
-        let check = check.clone().about(Subject::workload(&self.name));
-        if let Some(annotation) = self.reloader.clone().filter(|_| !self.changed.is_empty()) {
-            return vec![check.skipped(LeftToController { annotation })];
-        }
-        let results = self.changed.iter().cloned().map(|((through, object), keys)| {
-            let keys = Vec::from_iter(keys);
-            let workload = format!("{} {}", self.kind, self.name);
-            let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
-            if through == KeyUse::Volume { check.warning(finding) } else { check.failed(finding) }
-        });
-        results.collect()
-    }
+    let WorkloadRef { kind, name, .. } = workload.clone();
+    Some(KeptWorkload { kind, name, reloader: reloader(object), changed: Vec::from_iter(stale) })
 }
 
 fn reloader(workload: &Value) -> Option<String> {
@@ -240,7 +162,7 @@ mod tests {
             Configuration(objects.map(|(kind, object)| ([kind, "shop", "web"].map(str::to_owned), object)).into())
         });
         let check = Check::new("release.upgrade", "settings", "upgrades");
-        KeptPods::new(check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now).check()[0].outcome
+        kept_pods(check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now).check()[0].outcome
     }
 
     #[test]

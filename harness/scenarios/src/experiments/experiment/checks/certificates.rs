@@ -9,33 +9,19 @@ use crate::experiments::experiment::moments::{Moments, Stop};
 use crate::experiments::experiment::turn::Turn;
 use crate::experiments::schedule::Fault;
 use futures::future::join_all;
+use gauntlet_checks::certificates::{NEW_CERTIFICATE_SERVED, Presented};
 use gauntlet_cluster::kubectl::Kubectl;
 use gauntlet_cluster::ownership;
 use gauntlet_cluster::presented::Chain;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_findings::duration::micros;
-use gauntlet_findings::words::{list, seconds};
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::contract::command::Command;
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
-use serde::{Deserialize, Serialize};
+use gauntlet_recording::{Check, Subject};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-check_kinds! {
-    NEW_CERTIFICATE_SERVED = "new-certificate-served", "{subject} presents the renewed certificate";
-}
-
 findings! {
     NoCertificateServed = "no-certificate-served" => "no port presents a certificate from a Secret that can be changed";
-    OldCertificate { secret: String, port: u16, pods: Vec<String>, after_us: u64 } = "old-certificate"
-        => format!(
-            "{} after the Secret {secret} was changed, port {port} of {} does not present the new certificate\n\
-             hint: reload the files when they change, or restart the pods; a `subPath` mount never changes",
-            seconds(*after_us),
-            list(pods)
-        )
-        => format!("{{subject}} does not present the renewed certificate of the Secret {secret}");
     RenewalFailed { command: String, output: String } = "renewal-failed" => format!("`{command}` failed: {output}");
 }
 
@@ -135,31 +121,4 @@ async fn served(ctx: &ScenarioContext, server: &Server, new: Chain, check: Check
     let behind = late.iter().flat_map(|late| late.last_seen.split(", ")).map(str::to_owned).collect();
     let secret = server.file.secret.clone();
     Presented { check, secret, port: server.port, is_reissued, behind, after: began.elapsed() }
-}
-
-/// What the pods of a server present, some time after its Secret has changed.
-#[derive(Serialize, Deserialize)]
-pub struct Presented {
-    check: Check,
-    secret: String,
-    port: u16,
-    /// Whether the server's own certificate is new, and not only the rest of its chain.
-    is_reissued: bool,
-    /// The pods that do not present the new chain.
-    behind: Vec<String>,
-    after: Duration,
-}
-
-impl Presented {
-    pub fn check(&self) -> CheckResult {
-        if self.behind.is_empty() {
-            return self.check.passed(Finding::took(self.after, None));
-        }
-        let secret = self.secret.clone();
-        let finding =
-            OldCertificate { secret, port: self.port, pods: self.behind.clone(), after_us: micros(self.after) };
-        // If only the rest of the chain has changed, just warn: some servers reload only when their own certificate
-        // changes.
-        if self.is_reissued { self.check.failed(finding) } else { self.check.warning(finding) }
-    }
 }

@@ -3,27 +3,18 @@
 
 use crate::experiments::experiment::moments::{Moments, Stop};
 use gauntlet_checks::kinds::PVC_USED;
+use gauntlet_checks::volumes::{PvcUsage, Usage};
 use gauntlet_cluster::{images, ready};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::built_in_check::USES_PVCS;
-use gauntlet_findings::findings;
 use gauntlet_manifests::list;
 use gauntlet_recording::coverage::ContainerFile;
-use gauntlet_recording::{Check, CheckResult, Subject};
+use gauntlet_recording::{Check, Subject};
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
-
-findings! {
-    PvcUsed { mounted: String } = "pvc-used"
-        => format!("there are files in {mounted}; their content is not checked");
-    PvcUnused { workload: String, directory: String, mounted: String } = "pvc-unused" => format!(
-        "{workload} writes to {directory}, which is on no PVC, while its PVC at {mounted} stays empty"
-    );
-}
 
 /// Directories, at any depth, whose files are not meant to last.
 const SCRATCH_DIRECTORIES: [&str; 9] = ["__pycache__", ".cache", "cache", "conf", "dev", "etc", "log", "logs", "run"];
@@ -38,18 +29,6 @@ pub async fn pvc_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(),
         ctx.check_input(PvcUsage { check: check(ctx, &name), usage });
     }
     Ok(())
-}
-
-#[derive(Serialize, Deserialize)]
-pub struct PvcUsage {
-    check: Check,
-    usage: Usage,
-}
-
-impl PvcUsage {
-    pub fn check(&self) -> Option<CheckResult> {
-        self.usage.judge(&self.check)
-    }
 }
 
 /// For each workload with a PVC, where its pods were seen to keep files. The key is the workload's namespace and name.
@@ -77,7 +56,7 @@ impl Pvcs {
                 let usage = self.0.entry((workload.namespace.clone(), workload.name.clone())).or_default();
                 let name = container["name"].as_str().unwrap_or_default();
                 match ctx.cluster().files(&workload.namespace, &pod.name_any(), name).await {
-                    Ok(files) => usage.add(&pvcs, &files),
+                    Ok(files) => add_files(usage, &pvcs, &files),
                     Err(error) => ctx.record(check(ctx, &workload.name).skipped(error)),
                 }
             }
@@ -108,41 +87,15 @@ fn pvc_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
     mounts.filter_map(|mount| mount["mountPath"].as_str()).collect()
 }
 
-/// Where the pods of one workload keep files.
-#[derive(Default, Serialize, Deserialize)]
-struct Usage {
-    /// Whether the PVC at each path has files.
-    pvcs: BTreeMap<String, bool>,
-    /// The new files outside the PVCs that may hold data, by directory.
-    elsewhere: BTreeMap<String, BTreeSet<String>>,
-}
-
-impl Usage {
-    fn add(&mut self, pvcs: &[&str], files: &[ContainerFile]) {
-        for pvc in pvcs {
-            *self.pvcs.entry((*pvc).to_owned()).or_default() |= files.iter().any(|file| file.mount == *pvc);
-        }
-        for file in
-            files.iter().filter(|file| file.is_new && !pvcs.contains(&file.mount.as_str()) && !is_scratch(&file.path))
-        {
-            let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
-            self.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
-        }
+fn add_files(usage: &mut Usage, pvcs: &[&str], files: &[ContainerFile]) {
+    for pvc in pvcs {
+        *usage.pvcs.entry((*pvc).to_owned()).or_default() |= files.iter().any(|file| file.mount == *pvc);
     }
-
-    /// The result for the workload. `None` if the program has written nothing, so that it is unknown where it keeps its
-    /// files.
-    fn judge(&self, check: &Check) -> Option<CheckResult> {
-        let pvc = |has_files: bool| {
-            self.pvcs.iter().find(|(_, is_used)| **is_used == has_files).map(|(path, _)| path.clone())
-        };
-        let directory = self.elsewhere.iter().rev().max_by_key(|(_, files)| files.len()).map(|(path, _)| path.clone());
-        match pvc(false).zip(directory) {
-            Some((mounted, directory)) => {
-                Some(check.warning(PvcUnused { workload: check.subject_name().to_owned(), directory, mounted }))
-            }
-            None => pvc(true).map(|mounted| check.passed(PvcUsed { mounted })),
-        }
+    for file in
+        files.iter().filter(|file| file.is_new && !pvcs.contains(&file.mount.as_str()) && !is_scratch(&file.path))
+    {
+        let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
+        usage.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
     }
 }
 
@@ -178,8 +131,8 @@ mod tests {
                 is_new,
             };
             let mut usage = Usage::default();
-            usage.add(&["/claim"], &files.iter().map(file).collect::<Vec<_>>());
-            usage.add(&["/claim"], &[]);
+            add_files(&mut usage, &["/claim"], &files.iter().map(file).collect::<Vec<_>>());
+            add_files(&mut usage, &["/claim"], &[]);
             assert_eq!(
                 usage.judge(&Check::new("a", PVC_USED, "p")).map(|result| result.outcome),
                 expected,

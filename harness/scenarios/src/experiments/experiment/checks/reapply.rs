@@ -9,32 +9,21 @@ use crate::experiments::replacement::new_client::{ACCESS_KEPT, DATA_KEPT, check_
 use gauntlet_checks::input::{Dataset, Read};
 use gauntlet_checks::judge::Persistence;
 use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_checks::releases::{ChangedTemplate, Changes, NOTHING_CHANGES};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::built_in_check::REAPPLIES;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::words::list;
 use gauntlet_findings::{Error, findings};
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::dataset::Snapshot;
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
+use gauntlet_recording::{Check, Subject};
 use gauntlet_stores::driver;
-use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// How long a store may take until clients can read everything.
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
-check_kinds! {
-    NOTHING_CHANGES = "nothing-changes", "the same release changes no Secret and replaces no pod", "{finding}";
-}
-
 findings! {
-    SecretsChanged { changed: Vec<String> } = "secrets-changed" => format!(
-        "{} changed although the release is the same: a chart can keep a generated value with `lookup`", list(changed)
-    );
-    TemplateChanged { workload: String, fields: Vec<String> } = "template-changed"
-        => format!("the pods of {workload} changed although the release is the same: {}", list(fields));
     NoAccessBefore { message: String } = "no-access-before" => format!("no client could use it before: {message}");
 }
 
@@ -51,34 +40,6 @@ pub async fn nothing_changes(turn: &Turn<'_>, moments: Moments<'_>) -> Result<()
     let templates = ctx.workloads.iter().map(changed_fields).filter(|template| !template.fields.is_empty()).collect();
     ctx.check_input(Changes { check: turn.check(NOTHING_CHANGES), secrets: before.changed_secrets(&now), templates });
     Ok(())
-}
-
-/// What has changed when the same release was applied again.
-#[derive(Serialize, Deserialize)]
-pub struct Changes {
-    check: Check,
-    secrets: Vec<String>,
-    templates: Vec<ChangedTemplate>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct ChangedTemplate {
-    kind: String,
-    name: String,
-    fields: Vec<String>,
-}
-
-impl Changes {
-    pub fn check(&self) -> Vec<CheckResult> {
-        let changed = self.secrets.clone();
-        let mut warnings =
-            Vec::from_iter((!changed.is_empty()).then(|| self.check.warning(SecretsChanged { changed })));
-        for ChangedTemplate { kind, name, fields } in &self.templates {
-            let finding = TemplateChanged { workload: format!("{kind} {name}"), fields: fields.clone() };
-            warnings.push(self.check.clone().about(Subject::workload(name)).warning(finding));
-        }
-        if warnings.is_empty() { vec![self.check.passed(AsExpected)] } else { warnings }
-    }
 }
 
 /// Checks that the release comes up. Unlike the steady-state check, this check says why a workload does not start.

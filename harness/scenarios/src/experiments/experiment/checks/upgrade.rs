@@ -5,9 +5,10 @@ use crate::experiments::experiment::moments::{Moments, Stop};
 use crate::experiments::experiment::turn::Turn;
 use crate::experiments::replacement::configuration::Configuration;
 use crate::experiments::replacement::new_client::{ACCESS_KEPT, OldClientsRefused, check_access};
-use crate::experiments::replacement::old_pods::{Answering, SERVED_BY_RELEASE};
+use crate::experiments::replacement::old_pods::answering;
 use crate::experiments::replacement::{immutable, stale};
 use gauntlet_checks::kinds::MANIFESTS_ACCEPTED;
+use gauntlet_checks::releases::SERVED_BY_RELEASE;
 use gauntlet_cluster::apply::{self, Refusal};
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_engine::ScenarioContext;
@@ -55,7 +56,7 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     moments.recovered().await?;
     let mut removed_workloads = workloads(previous);
     removed_workloads.retain(|workload| !workloads(&release.objects).contains(workload));
-    ctx.check_input(Answering::new(
+    ctx.check_input(answering(
         turn.check(SERVED_BY_RELEASE),
         &removed_workloads,
         &release.objects,
@@ -70,7 +71,7 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     let pods = ctx.view().snapshot();
     let kept: Vec<&WorkloadRef> =
         release.workloads.iter().filter(|workload| stale::has_old_pod(workload, &snapshot, &pods)).collect();
-    ctx.check_input(stale::KeptPods::new(turn.check(SETTINGS_IN_EFFECT), &kept, &configuration, &now));
+    ctx.check_input(stale::kept_pods(turn.check(SETTINGS_IN_EFFECT), &kept, &configuration, &now));
     Ok(())
 }
 

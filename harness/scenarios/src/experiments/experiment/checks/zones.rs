@@ -1,31 +1,20 @@
-//! Whether pods and quorums are spread over zones.
+//! Finds the zones of nodes and pods, for the checks that pods and quorums are spread over them.
 
 use crate::experiments::placement::pods::node_of;
+use gauntlet_checks::zones::{QUORUM_IN_OTHER_ZONES, SPREAD_OVER_ZONES, ZoneQuorum, ZoneSpread};
 use gauntlet_cluster::node_loss::{ZONE, zones};
 use gauntlet_cluster::ready::{is_finished, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_findings::finding::{AsExpected, NoReadyPod};
 use gauntlet_findings::{Error, built_in_check, findings};
 use gauntlet_model::contract::OverlayContract;
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
+use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::Pod;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-check_kinds! {
-    QUORUM_IN_OTHER_ZONES = "quorum-in-other-zones", "the loss of any zone leaves a quorum of {subject}";
-    SPREAD_OVER_ZONES = "spread-over-zones", "pods of {subject} are in several zones",
-        "{subject} is not spread over zones as configured: {finding}";
-}
-
 findings! {
-    OneZone { zone: String } = "one-zone" => format!("all of its pods are in {zone}");
-    OutsideZone { zone: String, pods: u32, quorum: u32 } = "outside-zone"
-        => format!("the loss of {zone} leaves {pods} of its pods, promised at least {quorum}")
-        => "{subject} has too many pods in one zone: {finding}";
     pub TooFewZones = "too-few-zones" => "the cluster needs at least two zones, one of them with several nodes";
     NoZoneSpreadWorkload = "no-zone-spread-workload" => "no workload with several pods asks to be spread over zones";
 }
@@ -65,23 +54,6 @@ pub(super) async fn spread_over_zones(ctx: &ScenarioContext) -> Result<bool, Err
     Ok(true)
 }
 
-/// The placement of a workload that asks to be spread over zones.
-#[derive(Serialize, Deserialize)]
-pub struct ZoneSpread {
-    check: Check,
-    /// The zone that has all of the workload's pods, if there is one.
-    only_zone: Option<String>,
-}
-
-impl ZoneSpread {
-    pub fn check(&self) -> CheckResult {
-        match self.only_zone.clone() {
-            None => self.check.passed(AsExpected),
-            Some(zone) => self.check.failed(OneZone { zone }),
-        }
-    }
-}
-
 /// Whether the contract promises in this overlay that pods are spread over zones, whatever the manifests ask for.
 fn is_promised(deployment: OverlayContract<'_>) -> bool {
     deployment.expects(&built_in_check::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
@@ -101,35 +73,6 @@ fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<St
         let check = ctx.check(QUORUM_IN_OTHER_ZONES, promised.promise.as_str()).about(Subject::workload(name));
         ctx.check_input(ZoneQuorum { check, quorum, nodes, zones: zones.clone() });
     }
-}
-
-#[derive(Serialize, Deserialize)]
-pub struct ZoneQuorum {
-    check: Check,
-    quorum: u32,
-    /// The node of each pod.
-    nodes: Vec<String>,
-    /// The zone of each node.
-    zones: BTreeMap<String, String>,
-}
-
-impl ZoneQuorum {
-    pub fn check(&self) -> CheckResult {
-        let quorum = self.quorum;
-        match fewest_left(&self.nodes.iter().map(String::as_str).collect::<Vec<_>>(), &self.zones) {
-            Some((zone, pods)) if pods >= quorum => self.check.passed(OutsideZone { zone, pods, quorum }),
-            Some((zone, pods)) => self.check.failed(OutsideZone { zone, pods, quorum }),
-            None => self.check.inconclusive(NoReadyPod),
-        }
-    }
-}
-
-/// The zone whose loss leaves the fewest pods, and the number of pods left. `nodes` has the node of each pod. Returns
-/// `None` if there are no pods.
-fn fewest_left(nodes: &[&str], zones: &BTreeMap<String, String>) -> Option<(String, u32)> {
-    let outside = |zone: &String| nodes.iter().filter(|node| zones.get(**node) != Some(zone)).count();
-    let (pods, zone) = zones.values().map(|zone| (outside(zone), zone)).min()?;
-    (!nodes.is_empty()).then(|| (zone.clone(), u32::try_from(pods).unwrap_or(u32::MAX)))
 }
 
 /// Groups the nodes by zone, and leaves out zones with a single node. Returns `None` if no group remains, or if the
@@ -199,20 +142,6 @@ mod tests {
             let expected = expected
                 .map(|all| all.into_iter().map(|names| names.into_iter().map(str::to_owned).collect()).collect());
             assert_eq!(groups(&zones_of(nodes)), expected, "{nodes:?}");
-        }
-    }
-
-    #[test]
-    fn the_zone_with_most_pods_leaves_the_fewest() {
-        let zones = zones_of(&[("a", "1"), ("b", "2"), ("c", "2"), ("d", "3")]);
-        for (nodes, expected) in [
-            (&["a", "b", "d"][..], Some(("1", 2))),
-            (&["a", "b", "c"], Some(("2", 1))),
-            (&["d", "d"], Some(("3", 0))),
-            (&["d", "elsewhere"], Some(("3", 1))),
-            (&[], None),
-        ] {
-            assert_eq!(fewest_left(nodes, &zones), expected.map(|(zone, pods)| (zone.to_owned(), pods)), "{nodes:?}");
         }
     }
 

@@ -10,10 +10,6 @@ mod pdbs;
 mod replacement;
 mod volumes;
 
-pub use lost_pod_routing::LostPodsAvoided;
-pub use pdbs::FurtherEviction;
-pub use volumes::Scheduled;
-
 use super::moments::{Moments, Stop};
 use super::running::RunningExperiment;
 use super::unjudged::noted;

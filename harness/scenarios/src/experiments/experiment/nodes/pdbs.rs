@@ -3,24 +3,18 @@
 use crate::experiments::eviction::pdbs::allowed;
 use crate::experiments::placement::pods::node_of;
 use futures::future::try_join_all;
+use gauntlet_checks::pdbs::{Answer, FurtherEviction, PDB_PROTECTS_REST};
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::{Error, Finding};
+use gauntlet_findings::Error;
 use gauntlet_model::Situation;
 use gauntlet_model::contract::object::{Disruption, Pdb};
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
+use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
-
-check_kinds! {
-    PDB_PROTECTS_REST = "pdb-protects-rest",
-        "the PDB of {subject} protects its remaining pods{during}";
-}
 
 /// How long the controllers may take to count the pods of an unreachable node as unhealthy.
 const COUNTED_WITHIN: Duration = Duration::from_secs(30);
@@ -63,32 +57,6 @@ async fn check(ctx: &ScenarioContext, pdb: Pdb<'_>, lost: &[String], situation: 
     };
     ctx.check_input(FurtherEviction { check, answer });
     Ok(())
-}
-
-/// The answer to an eviction while lost pods have used up the PDB.
-#[derive(Serialize, Deserialize)]
-pub struct FurtherEviction {
-    check: Check,
-    answer: Answer,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Answer {
-    Refused,
-    Granted(Finding),
-    /// The API server was too busy to decide, which says nothing about the PDB.
-    None(Finding),
-}
-
-impl FurtherEviction {
-    pub fn check(&self) -> CheckResult {
-        match &self.answer {
-            Answer::Refused => self.check.passed(AsExpected),
-            Answer::Granted(finding) => self.check.failed(finding.clone()),
-            Answer::None(finding) => self.check.inconclusive(finding.clone()),
-        }
-    }
 }
 
 /// A ready pod outside of the lost nodes, if the promised PDB allows no further eviction.

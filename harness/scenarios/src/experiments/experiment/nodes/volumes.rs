@@ -3,19 +3,18 @@
 
 use crate::experiments::placement::pods::{bound_pods, node_of};
 use futures::future::try_join_all;
+use gauntlet_checks::volumes::{Replacement, Scheduled};
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_findings::finding::AsExpected;
-use gauntlet_findings::{Error, Finding};
+use gauntlet_findings::Error;
 use gauntlet_model::Situation;
-use gauntlet_recording::{Check, CheckKind, CheckResult, Subject};
+use gauntlet_recording::{CheckKind, Subject};
 use gauntlet_stores::volumes::section::VolumePromise;
-use gauntlet_stores::volumes::{VOLUMES_BOUND_TO_NODE, VolumeMoved, is_scheduled};
+use gauntlet_stores::volumes::{VOLUMES_BOUND_TO_NODE, is_scheduled};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,35 +48,6 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
         Ok::<_, Error>(())
     };
     try_join_all(pods.iter().map(judge)).await.map(drop)
-}
-
-/// What has become of a pod with a bound volume after the loss of its node.
-#[derive(Serialize, Deserialize)]
-pub struct Scheduled {
-    check: Check,
-    /// The scheduler's decision, or the finding with which the wait for it timed out.
-    decision: Result<Replacement, Finding>,
-}
-
-impl Scheduled {
-    pub fn check(&self) -> CheckResult {
-        match &self.decision {
-            Ok(Replacement::KeptByVolume) => self.check.passed(AsExpected),
-            Ok(Replacement::Moved(node)) => self.check.failed(VolumeMoved { node: node.clone() }),
-            Ok(Replacement::KeptOtherwise(why)) => self.check.skipped(Finding::quote(why)),
-            Err(late) => self.check.inconclusive(late.clone()),
-        }
-    }
-}
-
-/// The scheduler's decision on the pod that replaces a deleted pod and uses its PVC.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Replacement {
-    KeptByVolume,
-    /// The pod was scheduled to this node.
-    Moved(String),
-    /// The pod stays off other nodes for this reason, which says nothing about the volume.
-    KeptOtherwise(String),
 }
 
 /// Finds the scheduler's decision on the replacement pod. Pods that are already in `before` are other replicas, and are

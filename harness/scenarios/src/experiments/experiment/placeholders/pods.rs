@@ -14,7 +14,8 @@ use gauntlet_stores::driver::watch;
 use kube::ResourceExt;
 
 findings! {
-    NoReadyReplica = "no-ready-replica" => "not tested: a step with `replica`, since none of its workloads has a ready one";
+    NoReadyReplica = "no-ready-replica"
+        => "not tested: a step with `replica`, since none of its workloads has a ready one";
     NoPodStarts = "no-pod-starts"
         => "not tested: pods that start during a DNS outage, since other workloads also use this cluster's DNS";
 }

@@ -11,43 +11,20 @@ use crate::experiments::experiment::step_settings;
 use crate::experiments::experiment::turn::Turn;
 use crate::experiments::fault::victims;
 use crate::experiments::schedule::{Calls, CallsAre, without_namespace};
+use gauntlet_checks::callers::{
+    Exits, KilledForDependency, LONGEST_OUTAGE, NOT_RESTARTED, Restarts, ended, has_error_status,
+};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::words::{list, seconds};
-use gauntlet_findings::{Error, findings};
-use gauntlet_recording::{Check, CheckResult, Subject, check_kinds};
-use serde::{Deserialize, Serialize};
+use gauntlet_findings::words::seconds;
+use gauntlet_recording::Subject;
 use std::time::Duration;
 
-check_kinds! {
-    NOT_RESTARTED = "caller-not-restarted", "{subject} is not restarted by its liveness probe{during}";
-}
-
-findings! {
-    #[derive(serde::Deserialize)]
-    KilledForDependency { containers: Vec<String>, dependency: String } = "killed-for-dependency"
-        => format!(
-            "the liveness probe killed {}\n\
-             hint: let only the readiness probe depend on {dependency}, since a restart does not bring it back",
-            list(containers)
-        )
-        => format!(
-            "{{subject}} was restarted by its liveness probe, which needs its dependency {dependency},{{during}}"
-        );
-    NotKilled { us: u64, exited: Vec<String> } = "not-killed" => match exited.is_empty() {
-        true => format!("no restart in {}", seconds(*us)),
-        false => format!("{} exited without a failed probe, and was started again", list(exited)),
-    };
-    ProbesOutlastFault { us: u64, tolerated_us: u64 } = "probes-outlast-fault"
-        => format!("its probes tolerate {}, and the fault ended after {}", seconds(*tolerated_us), seconds(*us));
-}
-
-/// The shortest and the longest outage. The shortest outlasts common timeouts, and is long enough for every pooled
-/// connection to be used.
+/// The shortest outage outlasts common timeouts, and is long enough for every pooled connection to be used.
 const SHORTEST_OUTAGE: Duration = Duration::from_secs(10);
-const LONGEST_OUTAGE: Duration = Duration::from_secs(300);
 
 /// How long to wait at most for stalled connections to resume, after an outage that dropped their packets.
 const RESUME_WITHIN: Duration = Duration::from_secs(30);
@@ -58,7 +35,7 @@ struct Caller<'a> {
     workload: WorkloadRef,
     /// How long the caller's probes tolerate a failure.
     tolerated: Duration,
-    restarts: restarts::History,
+    restarts: Exits,
 }
 
 pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
@@ -103,10 +80,10 @@ async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result
         length,
         tolerated: caller.tolerated,
     };
-    let [killed, _] = restarts::ended(&input.before, &input.after);
+    let [killed, _] = ended(&input.before, &input.after);
     let pods = killed.iter().filter_map(|container| Some(container.split_once('/')?.0.to_owned())).collect();
     for result in ctx.judge(&Default::default(), &input).results {
-        let is_certain = !result.is_failed() || restarts::has_error_status(&input.before, &input.after);
+        let is_certain = !result.is_failed() || has_error_status(&input.before, &input.after);
         ctx.record(if is_certain {
             result
         } else {
@@ -114,31 +91,6 @@ async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result
         });
     }
     Ok(())
-}
-
-/// The state of a caller's containers before an outage and after the recovery, and the length of the outage.
-#[derive(Serialize, Deserialize)]
-pub struct Restarts {
-    check: Check,
-    dependency: String,
-    before: restarts::History,
-    after: restarts::History,
-    length: Duration,
-    tolerated: Duration,
-}
-
-impl Restarts {
-    pub fn check(&self) -> CheckResult {
-        let [killed, exited] = restarts::ended(&self.before, &self.after);
-        let us = micros(self.length);
-        if !killed.is_empty() {
-            self.check.failed(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
-        } else if self.tolerated > LONGEST_OUTAGE {
-            self.check.skipped(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
-        } else {
-            self.check.passed(NotKilled { us, exited })
-        }
-    }
 }
 
 /// Whether a liveness probe restarted the caller during an earlier outage of this dependency.

@@ -1,5 +1,6 @@
-//! How long the probes of pods tolerate a failure, and which containers their liveness probes have killed.
+//! How long the probes of pods tolerate a failure, and what has happened to their containers.
 
+use gauntlet_checks::callers::{ContainerExits, Exits};
 use gauntlet_cluster::ready::terminations;
 use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -11,8 +12,6 @@ use k8s_openapi::api::core::v1::{Container, Event, Pod, Probe};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The exit codes of a process that SIGKILL or SIGTERM has ended.
@@ -43,33 +42,16 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
     probes.map(|(container, probe)| probe_time(container, probe)).max().unwrap_or_default()
 }
 
-/// What has happened to one container so far.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ContainerExits {
-    restarts: i32,
-    /// How often the liveness probe has killed the container. This comes from events, which also cover a container that
-    /// is still in its grace period.
-    kills: i32,
-    /// How often the liveness probe got an HTTP error status.
-    error_statuses: i32,
-    /// Whether the container has a liveness probe and was last ended by a signal. This is a fallback, since events may
-    /// be dropped.
-    was_signalled: bool,
-}
-
-/// The exits of each container, keyed by `POD/CONTAINER`.
-pub type History = BTreeMap<String, ContainerExits>;
-
 /// # Errors
 /// The events cannot be listed.
-pub async fn history(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<History, Error> {
+pub async fn history(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<Exits, Error> {
     let api = Api::<Event>::namespaced(ctx.access().client.clone(), &workload.namespace);
     let events = api.list(&ListParams::default().fields("involvedObject.kind=Pod")).await;
     let events = events.with_context(|| format!("cannot list the events of {}", workload.name))?;
     Ok(workload.pods(&ctx.view().snapshot()).flat_map(|pod| pod_history(pod, &events.items)).collect())
 }
 
-fn pod_history(pod: &Pod, events: &[Event]) -> History {
+fn pod_history(pod: &Pod, events: &[Event]) -> Exits {
     let count = |prefix: &str| {
         let pod_events = events.iter().filter(|event| event.involved_object.uid == pod.uid());
         let matching =
@@ -90,34 +72,10 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
     pod.spec.iter().flat_map(containers_and_sidecars).map(container_ends).collect()
 }
 
-/// Two lists: the containers that a liveness probe has killed between `before` and `now`, and the containers that have
-/// exited by themselves.
-pub fn ended(before: &History, now: &History) -> [Vec<String>; 2] {
-    let mut killed = vec![];
-    let mut exited = vec![];
-    for (container, now) in now {
-        let Some(before) = before.get(container) else { continue };
-        let has_restarted = now.restarts > before.restarts;
-        if now.kills > before.kills || (has_restarted && now.was_signalled) {
-            killed.push(container.clone());
-        } else if has_restarted {
-            exited.push(container.clone());
-        }
-    }
-    [killed, exited]
-}
-
-/// Whether a liveness probe received an HTTP error status between `before` and `now`. Unlike a probe timeout, an error
-/// status cannot be blamed on an overloaded test machine.
-pub fn has_error_status(before: &History, now: &History) -> bool {
-    now.iter().any(|(container, now)| {
-        before.get(container).is_some_and(|earlier| now.error_statuses > earlier.error_statuses)
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_checks::callers::{ended, has_error_status};
     use serde_json::{Value, json};
 
     fn pod(mut container: Value, status: Value) -> Pod {

@@ -5,10 +5,6 @@
 //! - [`pods`]: when pods began to terminate, and whether they had to be killed
 
 mod pods;
-mod requests;
-
-pub use pods::Shutdowns;
-pub use requests::{DirectRequests, FailedWhileTerminating};
 
 use crate::clients::allowance::{self, Server};
 use crate::clients::client::SERVICES;
@@ -16,6 +12,8 @@ use crate::clients::{Fleet, Load, now_us};
 use crate::experiments::experiment::moments::{Moments, Stop};
 use crate::experiments::fault::releases::GONE_WITHIN;
 use futures::StreamExt;
+use gauntlet_checks::direct_requests::{DirectRequests, REQUESTS_PER_SECOND, SERVES_WHILE_TERMINATING};
+use gauntlet_checks::shutdowns::{STOPS_IN_TIME, Termination};
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::{is_ready, port_of};
 use gauntlet_cluster::startup::WorkloadRef;
@@ -28,11 +26,10 @@ use gauntlet_manifests::selector;
 use gauntlet_model::Situation;
 use gauntlet_model::contract::objective::Percent;
 use gauntlet_recording::Subject;
-use k8s_openapi::api::core::v1::{Container, Pod};
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use pods::{STOPS_IN_TIME, Termination, Terminations};
-use requests::{REQUESTS_PER_SECOND, SERVES_WHILE_TERMINATING};
-use serde_json::json;
+use pods::{Terminations, shutdowns};
+use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -127,8 +124,9 @@ async fn check_requests(
 /// Waits until a pod of each workload has terminated, and checks that no container had to be killed at the end of its
 /// grace period. Containers that run a substitute, such as a stub, are not judged.
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
-    let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.overlay_contract().contract.images);
-    let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
+    let is_real = |container: &Value| !is_substitute(container, &ctx.overlay_contract().contract.images);
+    let has_program =
+        |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(|container| is_real(&json!(container)));
     let workload_ends = |workload: &WorkloadRef, observed: &Terminations| -> Vec<Termination> {
         workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| observed.for_pod(pod).cloned()).collect()
     };
@@ -144,6 +142,6 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
     for workload in &workloads {
         let check = ctx.check(STOPS_IN_TIME, built_in_check::STOPS.id).about(Subject::workload(&workload.name));
         let observed = workload_ends(workload, &terminations.borrow());
-        ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), observed, is_real));
+        ctx.check_input(shutdowns(check.when(Situation::Restarted), observed, is_real));
     }
 }

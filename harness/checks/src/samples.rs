@@ -1,5 +1,5 @@
 //! Analyses a client's requests while a dependency is slow: which requests never end, and how latency and errors
-//! compare with the *control*, a baseline sample from before the fault. This module does no I/O.
+//! compare with the *control*, a baseline sample from before the fault.
 
 use gauntlet_findings::words::milliseconds;
 use gauntlet_histories::checkers::TimeWindow;

@@ -1,7 +1,6 @@
-//! Judges the requests that were sent directly to a pod around the time when it began to terminate. This module does no
-//! I/O.
+//! Judges the requests that were sent directly to a pod around the time when it began to terminate.
 
-use gauntlet_checks::answers::why_late;
+use crate::answers::why_late;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
 use gauntlet_recording::{Check, CheckResult, check_kinds};

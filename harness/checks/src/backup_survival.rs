@@ -1,4 +1,4 @@
-//! Checks that a failed backup Job leaves the last good backup in place. Does no I/O.
+//! Checks that a failed backup Job leaves the last good backup in place.
 
 use gauntlet_findings::{findings, words};
 use gauntlet_recording::{Check, CheckResult, check_kinds};

@@ -1,5 +1,5 @@
 //! Warns about connections that behave as the NetworkPolicies say, but probably not as the policies' author intended.
-//! Does no I/O.
+//!
 
 use gauntlet_findings::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_findings::{Outcome, findings};

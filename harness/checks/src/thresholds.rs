@@ -1,0 +1,96 @@
+//! Whether an autoscaler adds pods above its promised targets, and none below.
+
+use gauntlet_findings::Finding;
+use gauntlet_recording::property::{Compared, PropertyDifference};
+use gauntlet_recording::{Check, CheckResult, check_kinds};
+use serde::{Deserialize, Serialize};
+use std::fmt::{self, Display, Formatter};
+
+check_kinds! {
+    pub THRESHOLDS = "thresholds", "the autoscaler of {subject} adds pods above its promised targets, and none below",
+        "the autoscaler of {subject} does not scale at the promised thresholds: {finding}";
+}
+
+/// A level of simulated usage, in percent of the requests, and whether the autoscaler must add pods at that level.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Step {
+    pub cpu: u32,
+    pub memory: u32,
+    pub adds: bool,
+}
+
+impl Display for Step {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "{} % CPU and {} % memory", self.cpu, self.memory)
+    }
+}
+
+/// The autoscaler has not decided in time.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct NoDecision {
+    /// Whether `spec.behavior.scaleUp` was delaying the scale-up, so that the autoscaler only needed more time.
+    pub is_delayed: bool,
+    pub finding: Finding,
+}
+
+/// Whether pods were added.
+pub type Decision = Result<bool, NoDecision>;
+
+#[derive(Serialize, Deserialize)]
+pub struct Decisions {
+    pub check: Check,
+    pub decisions: Vec<(Step, Decision)>,
+}
+
+impl Decisions {
+    pub fn check(&self) -> CheckResult {
+        judge(&self.check, self.decisions.clone())
+    }
+}
+
+fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
+    let added = |adds: bool| if adds { "more" } else { "no more" };
+    let mut properties = Vec::new();
+    let mut differences = Vec::new();
+    let mut undecided_steps = Vec::new();
+    for (step, decision) in decisions {
+        match decision {
+            Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
+            Ok(adds) => {
+                differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
+            }
+            Err(why) => undecided_steps.push(why),
+        }
+    }
+    match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
+        _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
+        Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
+        Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
+        None => check.passed(Compared { properties, differences }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_findings::Outcome;
+
+    const LOW: Step = Step { cpu: 63, memory: 72, adds: false };
+
+    const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };
+
+    #[test]
+    fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
+        let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
+        for (low, high, outcome) in [
+            (Ok(false), Ok(true), Outcome::Passed),
+            (Ok(true), Err(open(false)), Outcome::Failed),
+            (Ok(false), Ok(false), Outcome::Failed),
+            (Ok(false), Err(open(true)), Outcome::Skipped),
+            (Err(open(true)), Err(open(false)), Outcome::Inconclusive),
+        ] {
+            let check = Check::new("autoscaler.load", THRESHOLDS, "p");
+            assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
+        }
+    }
+}
