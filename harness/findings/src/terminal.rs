@@ -26,7 +26,7 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 /// that is printed passes through here.
 ///
 /// ```
-/// assert_eq!(crate::terminal::printable("a\u{1b}[2J\r\nb"), "a\\u001b[2J\nb");
+/// assert_eq!(gauntlet_findings::terminal::printable("a\u{1b}[2J\r\nb"), "a\\u001b[2J\nb");
 /// ```
 pub fn printable(text: &str) -> String {
     without_commands(&without_controls(text).replace('\t', " "))

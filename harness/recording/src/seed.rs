@@ -39,7 +39,7 @@ impl Seed {
     /// One of `items`, or `None` when there are none. The same seed, label and items give the same choice.
     ///
     /// ```
-    /// use crate::Seed;
+    /// use gauntlet_recording::Seed;
     ///
     /// let pods = ["redis-0", "redis-1", "redis-2"];
     /// assert_eq!(Seed(7).choose("victim", &pods), Seed(7).choose("victim", &pods));

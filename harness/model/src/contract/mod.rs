@@ -61,7 +61,7 @@ impl Contract {
     /// `kind` of each store, are not read. `file` is the file name to use in messages.
     ///
     /// ```
-    /// use crate::Contract;
+    /// use gauntlet_model::Contract;
     ///
     /// let text = "
     /// name: shop

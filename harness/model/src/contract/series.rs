@@ -5,7 +5,7 @@ use serde::Deserialize;
 /// A series and its values, such as `redis_up{job="redis"} 0`.
 ///
 /// ```
-/// use crate::contract::series::{Course, Series};
+/// use gauntlet_model::contract::series::{Course, Series};
 ///
 /// let series = Series::try_from("errors_total{job=\"shop\"} 0+10".to_owned()).unwrap();
 /// assert_eq!(series.name, "errors_total{job=\"shop\"}");

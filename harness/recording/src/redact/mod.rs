@@ -69,7 +69,7 @@ pub fn withheld_from(command: &str) -> Vec<String> {
 /// Redacts the secrets of a run. Clones share the known values.
 ///
 /// ```
-/// use crate::Redactor;
+/// use gauntlet_recording::Redactor;
 /// use serde_json::json;
 ///
 /// let redactor = Redactor::default();
