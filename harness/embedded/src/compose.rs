@@ -34,7 +34,7 @@ use crate::error::{Doing, Error, Result};
 use crate::network_faults::PodNetwork;
 use crate::nodes::Nodes;
 use crate::state::{ClusterInfo, OutsideHost, write_whole};
-use crate::{admin, bootstrap, load_balancers, provisioner, readiness};
+use crate::{admin, bootstrap, head_start, load_balancers, provisioner, readiness};
 
 /// The resources that the network, the provisioner and the readiness check watch, in addition to those that the nodes
 /// watch.
@@ -104,7 +104,11 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     parts.add("admin socket", always_ok(admin));
     parts.add("pulls", pulls);
     parts.add("nodes", nodes.run(shutdown));
-    parts.meanwhile(control_plane.start_controllers()).await??;
+    let client = control_plane.client.named("gauntlet-embedded");
+    tokio::select! {
+        started = parts.meanwhile(control_plane.start_controllers()) => started??,
+        never = head_start::run(&client, &store) => match never {},
+    }
     parts.meanwhile(readiness::wait(&store, info.nodes.len())).await?;
     Ok((info, parts))
 }

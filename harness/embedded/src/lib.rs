@@ -14,7 +14,8 @@
 //!   their control groups
 //! - `supervisor`, `server`: the processes; `protocol`: their reports to the launcher
 //! - `compose`: the parts put together; `nodes`: the nodes among them; `power`: stopping and freezing them;
-//!   `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used
+//!   `provisioner`: their volumes; `bootstrap`: the objects every cluster has; `readiness`: when it can be used;
+//!   `head_start`: shortens the start
 //! - `control_plane`: Kubernetes' own programs, also as a [`LoneApiServer`]; `reach`: the cluster's access to programs
 //! - `load_balancers`: the addresses of Services of that type
 //! - `audit_log`: the requests of pods that the API server denied
@@ -36,6 +37,7 @@ pub mod config;
 mod control_plane;
 mod disk;
 mod error;
+mod head_start;
 mod id_map;
 pub mod images;
 mod inheritance;

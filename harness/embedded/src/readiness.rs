@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::bootstrap::METRICS_API;
 
 /// The API server gives a new node this taint. The node controller removes it once the node is ready.
-const NOT_READY: &str = "node.kubernetes.io/not-ready";
+pub(crate) const NOT_READY: &str = "node.kubernetes.io/not-ready";
 
 /// The interval at which a slow start logs what it waits for.
 const LOG_INTERVAL: Duration = Duration::from_secs(20);

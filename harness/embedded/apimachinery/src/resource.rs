@@ -25,6 +25,7 @@ const fn resource(group: &'static str, resource: &'static str, kind: &'static st
 }
 
 pub const API_SERVICES: GroupResource = resource("apiregistration.k8s.io", "apiservices", "APIService");
+pub const CLUSTER_ROLES: GroupResource = resource("rbac.authorization.k8s.io", "clusterroles", "ClusterRole");
 pub const CLUSTER_TRUST_BUNDLES: GroupResource =
     resource("certificates.k8s.io", "clustertrustbundles", "ClusterTrustBundle");
 pub const CONFIG_MAPS: GroupResource = resource("", "configmaps", "ConfigMap");
