@@ -7,6 +7,8 @@ clients: {pause: 200ms}
 steps:
   - faults:
       - renew-certificate: $all
+    meanwhile:
+      - run-renewal
     # Allows one attempt for each entry of `renewals` in the contract.
     attempts: 20
     checks:

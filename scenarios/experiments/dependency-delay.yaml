@@ -21,6 +21,7 @@ steps:
   # With a delay of 60 s, a request ends before the client gives up only if the calling program has its own timeout.
   - faults:
       - calls: {from: $all, to: $each, are: {delayed: 60s}}
+        until: settled
     checks:
       - requests-end
       - speed-returns

@@ -7,15 +7,18 @@ clients: {pause: 200ms}
 steps:
   - faults:
       - calls: {from: $all, to: $each, are: refused}
+        until: settled
     checks:
       - caller-not-restarted
   - faults:
       - calls: {from: $all, to: $each, are: unanswered}
+        until: settled
     optional: true
     checks:
       - caller-not-restarted
   - faults:
       - calls: {from: $all, to: $each, are: reset}
+        until: settled
     optional: true
     checks:
       - caller-not-restarted

@@ -8,6 +8,7 @@ steps:
       - dns-outage
       - kill: {replica: $all}
     meanwhile:
+      - await-settled
       # The outage lasts longer than resolvers and clients commonly cache a name.
       - wait: 30s
     checks:

@@ -10,6 +10,7 @@ before:
 steps:
   - faults:
       - crash: {primary: $store}
+        until: settled
     checks:
       - replica-takeover
       - served-again

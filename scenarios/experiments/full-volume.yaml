@@ -7,5 +7,6 @@ clients: {pause: 20ms}
 steps:
   - faults:
       - fill-volumes-of: $each
+        until: settled
     checks:
       - writes-fail-with-error

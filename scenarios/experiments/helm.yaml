@@ -5,10 +5,9 @@ description: >-
 promise: kubernetes.upgrades
 before:
   - helm-tests-pass
-checks:
-  - helm-uninstalls
 steps:
   - faults:
       - reapply
   - faults:
       - helm-rollback
+  - helm-uninstalls

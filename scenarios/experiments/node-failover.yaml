@@ -10,6 +10,7 @@ before:
 steps:
   - faults:
       - stop-node-of: {primary: $store}
+        until: settled
     checks:
       - replica-takeover
       - served-again

@@ -6,6 +6,9 @@ promise: kubernetes.replaces-pods
 steps:
   - faults:
       - freeze-node-of: {node: $busiest}
+    meanwhile:
+      - await-settled
+      - evict-lost-pods
     checks:
       - slots-served
       - replaced-elsewhere

@@ -6,6 +6,9 @@ promise: kubernetes.replaces-pods
 steps:
   - faults:
       - stop-node-of: {node: $busiest}
+    meanwhile:
+      - await-settled
+      - force-delete-lost-pods
     checks:
       - slots-served
       - lost-pods-avoided

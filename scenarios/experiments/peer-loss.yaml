@@ -8,6 +8,7 @@ steps:
   - faults:
       - crash: {each: $store}
     meanwhile:
+      - await-settled
       - wait: 5s
     checks:
       - served-again

@@ -9,9 +9,11 @@ before:
 steps:
   - faults:
       - partition-from-peers: {primary: $store}
+        until: settled
     checks:
       - one-primary
   - faults:
       - freeze-node-of: {primary: $store}
+        until: settled
     checks:
       - one-primary

@@ -9,6 +9,7 @@ before:
 steps:
   - faults:
       - crash: {majority: $store}
+        until: settled
     checks:
       - nothing-acknowledged
       - survivors-keep-running

@@ -12,5 +12,5 @@ steps:
       - nothing-changes
   - faults:
       - restart: $all
-    checks:
+    meanwhile:
       - release-starts

@@ -7,5 +7,6 @@ clients: {pause: 200ms}
 steps:
   - faults:
       - moderate-cpu-load: $all
+        until: settled
     checks:
       - scales-in

@@ -6,10 +6,12 @@ promise: kubernetes.autoscales
 steps:
   - faults:
       - cpu-load: $all
+        until: settled
     checks:
       - scales-out
   # This step comes last, since any pods that it adds would count against the rate limit of the scale-up.
   - faults:
       - load-below-target: $all
+        until: settled
     checks:
       - thresholds

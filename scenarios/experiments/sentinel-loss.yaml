@@ -9,5 +9,6 @@ before:
 steps:
   - faults:
       - crash: {most-sentinels: $store}
+        until: settled
     checks:
       - sentinel-quorum

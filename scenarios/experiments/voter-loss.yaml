@@ -9,6 +9,7 @@ before:
 steps:
   - faults:
       - crash: {each: $store}
+        until: settled
     checks:
       - served-again
       - survivors-keep-running

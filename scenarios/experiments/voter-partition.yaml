@@ -11,6 +11,7 @@ before:
 steps:
   - faults:
       - partition-from-peers: {primary: $store}
+        until: settled
     checks:
       - nothing-acknowledged
       - majority-served
@@ -19,6 +20,7 @@ steps:
       - members-catch-up
   - faults:
       - partition-from-clients: {each: $store}
+        until: settled
     checks:
       - nothing-acknowledged
       - majority-served

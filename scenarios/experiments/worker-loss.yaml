@@ -7,6 +7,6 @@ clients: {pause: 20ms}
 steps:
   - faults:
       - crash: {all: $workers}
-    attempts: 9
+    attempts: 3
     checks:
       - interrupted-runs-repeated

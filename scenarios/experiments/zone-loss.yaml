@@ -8,6 +8,9 @@ before:
 steps:
   - faults:
       - stop-node-of: {node: $busiest-zone}
+    meanwhile:
+      - await-settled
+      - force-delete-lost-pods
     checks:
       - pdb-protects-rest
       - lost-pods-avoided

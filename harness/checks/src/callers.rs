@@ -51,7 +51,7 @@ impl Restarts {
         let us = micros(self.length);
         if !killed.is_empty() {
             self.check.failed(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
-        } else if self.tolerated > LONGEST_OUTAGE {
+        } else if self.tolerated > self.length {
             self.check.skipped(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
         } else {
             self.check.passed(NotKilled { us, exited })

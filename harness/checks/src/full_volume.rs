@@ -1,7 +1,8 @@
 //! Whether writes to a full volume fail with an error, or hang.
 
 use gauntlet_findings::findings;
-use gauntlet_histories::history::History;
+use gauntlet_histories::checkers::TimeWindow;
+use gauntlet_histories::history::{Attempt, History};
 use gauntlet_recording::{Check, CheckResult, check_kinds};
 use serde::{Deserialize, Serialize};
 
@@ -70,11 +71,13 @@ pub struct Failures {
 }
 
 impl Failures {
-    /// Counts the failures among the writes that began at `since_us` or later. A write that takes longer than
+    /// Counts the failures among the writes that began and ended in the window. A write that takes longer than
     /// `error_within_us` to fail counts as timed out.
-    pub fn from_history(history: &History, since_us: u64, error_within_us: u64) -> Self {
-        let attempts =
-            history.attempts.iter().filter(|attempt| attempt.op.is_write() && attempt.invoked.wall_us >= since_us);
+    pub fn from_history(history: &History, window: TimeWindow, error_within_us: u64) -> Self {
+        let is_within = |attempt: &&Attempt| {
+            window.contains(attempt.invoked.wall_us) && attempt.completed.is_some_and(|at| at.wall_us <= window.to_us)
+        };
+        let attempts = history.attempts.iter().filter(|attempt| attempt.op.is_write()).filter(is_within);
         let failed = attempts
             .filter(|attempt| !attempt.is_ok())
             .filter_map(|attempt| Some((attempt.completed?.mono_us - attempt.invoked.mono_us, attempt)));
@@ -133,7 +136,7 @@ mod tests {
         ];
         let history = History { attempts: attempts.map(attempt).into(), observations: vec![] };
         assert_eq!(
-            Failures::from_history(&history, 10_000, 1_400_000),
+            Failures::from_history(&history, TimeWindow { from_us: 10_000, to_us: u64::MAX }, 1_400_000),
             Failures { errors: 1, timeouts: 2, example: Some("12".into()) }
         );
     }

@@ -4,7 +4,8 @@ use gauntlet_findings::Finding;
 use gauntlet_findings::finding::RequestFailed;
 use gauntlet_histories::checkers::jobs::{JobsNotDone, not_done, refusal};
 use gauntlet_histories::history::History;
-use gauntlet_recording::{Check, CheckResult};
+use gauntlet_model::contract::objective::Pipeline;
+use gauntlet_recording::{Check, CheckResult, Subject};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -20,6 +21,17 @@ pub struct JobsDone {
 }
 
 impl JobsDone {
+    pub fn new(check: Check, pipeline: &Pipeline, tolerated_percent: u64) -> Self {
+        Self {
+            check: check.about(Subject::client(&pipeline.name.value)),
+            client: pipeline.name.value.clone(),
+            url: pipeline.submit.target().1.to_owned(),
+            done_state: pipeline.done_state.clone(),
+            done_within: pipeline.done_within.0,
+            tolerated_percent,
+        }
+    }
+
     pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
         let refused =
             refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });

@@ -1,6 +1,7 @@
 //! Computes check results from what a run recorded. A [`CheckInput`] is data: a scenario creates it once its clients
 //! have stopped and saves it next to their histories, so that the same pure code can recheck it later.
 //!
+//! - [`experiment`]: the checks that an experiment can name, which turn its recording into inputs
 //! - [`input`]: the inputs of checks on client histories; [`disruption`]: checks of evictions, quorums and drains
 //! - [`judge`]: judges the histories of all scenarios, and applies the checks of [`load`]
 //! - [`load`]: checks of client histories, including those of the control (the period without a fault)
@@ -18,6 +19,7 @@
 //! - [`scaling`]: when an autoscaler adds and removes pods; [`autoscalers`], [`thresholds`]: whether it did
 //! - [`backup_survival`], [`cron_jobs`]: backup Jobs; [`suspect_connections`]: warnings about NetworkPolicies
 //! - [`startup`]: why a workload does not start; [`conformance`]: compares manifests with a contract
+//! - [`grading`]: how a result counts for the verdict
 //! - [`expected_failure`]: known failures that do not affect the verdict
 //! - [`saved`]: the trait [`CheckInput`], and the format in which inputs are saved
 //! - [`recheck`]: computes a recorded scenario's results again, and compares them with the recorded ones
@@ -33,8 +35,10 @@ pub mod delays;
 pub mod direct_requests;
 pub mod disruption;
 pub mod expected_failure;
+pub mod experiment;
 pub mod findings;
 pub mod full_volume;
+pub mod grading;
 pub mod input;
 pub mod interrupted_jobs;
 pub mod jobs_done;
@@ -64,7 +68,7 @@ pub mod volumes;
 pub mod zones;
 
 pub use load::REFUSALS_NEEDED;
-pub use saved::{CheckInput, Checked, HistoryOf, SavedInput};
+pub use saved::{AnyInput, CheckInput, Checked, HistoryOf, SavedInput};
 
 saved::check_inputs! {
     judge::Judgement = "judgement", histories;

@@ -44,7 +44,7 @@ pub struct Changes {
     pub templates: Vec<ChangedTemplate>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct ChangedTemplate {
     pub kind: String,
     pub name: String,
@@ -107,7 +107,7 @@ pub struct KeptPods {
     pub workloads: Vec<KeptWorkload>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct KeptWorkload {
     pub kind: String,
     pub name: String,

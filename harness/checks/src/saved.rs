@@ -14,7 +14,7 @@ pub type HistoryOf<'a, 'h> = &'a dyn Fn(&str) -> Option<&'h History>;
 
 /// The recorded input of a check. The check's results are computed from this value and from client histories alone,
 /// without I/O. The list in the crate's root implements the trait.
-pub trait CheckInput: Serialize + DeserializeOwned {
+pub trait CheckInput: Serialize + DeserializeOwned + Send + Sync {
     /// The name of this kind of input in a saved run.
     const KIND: &'static str;
 
@@ -22,6 +22,30 @@ pub trait CheckInput: Serialize + DeserializeOwned {
     fn histories(&self) -> Vec<&str>;
 
     fn judge(&self, histories: HistoryOf<'_, '_>) -> Checked;
+}
+
+/// A [`CheckInput`] of any kind.
+pub trait AnyInput: Send + Sync {
+    fn clients_read(&self) -> Vec<&str>;
+
+    /// The saved form. `files` has the name of each client's history.
+    fn saved(&self, files: BTreeMap<String, String>) -> SavedInput;
+
+    fn checked(&self, histories: HistoryOf<'_, '_>) -> Checked;
+}
+
+impl<I: CheckInput> AnyInput for I {
+    fn clients_read(&self) -> Vec<&str> {
+        self.histories()
+    }
+
+    fn saved(&self, files: BTreeMap<String, String>) -> SavedInput {
+        SavedInput::new(files, self)
+    }
+
+    fn checked(&self, histories: HistoryOf<'_, '_>) -> Checked {
+        self.judge(histories)
+    }
 }
 
 /// A function that computes the results of a saved input again. It returns `None` if the input is not of the kind that

@@ -2,9 +2,17 @@
 
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Finding, findings};
+use gauntlet_recording::check_kinds;
+use gauntlet_recording::coverage::ContainerFile;
 use gauntlet_recording::{Check, CheckResult};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+check_kinds! {
+    pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
+        "the volumes {subject} do not keep their pods on one node: {finding}";
+}
 
 findings! {
     VolumeMoved { node: String } = "volume-moved" => format!("a pod took the volume to another node, {node}");
@@ -14,6 +22,10 @@ findings! {
         "{workload} writes to {directory}, which is on no PVC, while its PVC at {mounted} stays empty"
     );
 }
+
+/// Directories, at any depth, whose files are not meant to last.
+const SCRATCH_DIRECTORIES: [&str; 9] = ["__pycache__", ".cache", "cache", "conf", "dev", "etc", "log", "logs", "run"];
+const SCRATCH_EXTENSIONS: [&str; 3] = ["conf", "lock", "pid"];
 
 #[derive(Serialize, Deserialize)]
 pub struct PvcUsage {
@@ -37,6 +49,17 @@ pub struct Usage {
 }
 
 impl Usage {
+    /// Adds the files of a container that may write to PVCs at these paths.
+    pub fn add(&mut self, pvcs: &[String], files: &[ContainerFile]) {
+        for pvc in pvcs {
+            *self.pvcs.entry(pvc.clone()).or_default() |= files.iter().any(|file| file.mount == *pvc);
+        }
+        for file in files.iter().filter(|file| file.is_new && !pvcs.contains(&file.mount) && !is_scratch(&file.path)) {
+            let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
+            self.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
+        }
+    }
+
     /// The result for the workload. `None` if the program has written nothing, so that it is unknown where it keeps its
     /// files.
     pub fn judge(&self, check: &Check) -> Option<CheckResult> {
@@ -51,6 +74,15 @@ impl Usage {
             None => pvc(true).map(|mounted| check.passed(PvcUsed { mounted })),
         }
     }
+}
+
+/// Whether the path is a temporary file. A file directly in `/tmp` is temporary, but a subdirectory of `/tmp` may hold
+/// real data: Kafka and ZooKeeper keep their data there by default.
+fn is_scratch(path: &str) -> bool {
+    let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
+    directory.ends_with("/tmp")
+        || directory.split('/').any(|part| SCRATCH_DIRECTORIES.contains(&part) || part.starts_with("hsperfdata_"))
+        || name.rsplit_once('.').is_some_and(|(_, extension)| SCRATCH_EXTENSIONS.contains(&extension))
 }
 
 /// What has become of a pod with a bound volume after the loss of its node.
@@ -73,11 +105,45 @@ impl Scheduled {
 }
 
 /// The scheduler's decision on the pod that replaces a deleted pod and uses its PVC.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Replacement {
     KeptByVolume,
     /// The pod was scheduled to this node.
     Moved(String),
     /// The pod stays off other nodes for this reason, which says nothing about the volume.
     KeptOtherwise(String),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use gauntlet_findings::Outcome;
+
+    #[test]
+    fn an_empty_pvc_is_a_warning_only_if_data_is_written_elsewhere() {
+        let journal = ("/", "/data/db/journal", true);
+        for (files, expected) in [
+            (vec![], None),
+            (vec![journal], Some(Outcome::Warning)),
+            (vec![journal, ("/claim", "/claim/seed", false)], Some(Outcome::Passed)),
+            (vec![("/claim/hidden", "/claim/hidden/rows", true)], Some(Outcome::Warning)),
+            (vec![("/", "/tmp/kafka-logs/meta.properties", true)], Some(Outcome::Warning)),
+            (vec![("/site", "/site/index.html", false)], None),
+            (vec![("/", "/tmp/ready", true), ("/", "/var/log/web/access", true), ("/", "/web.pid", true)], None),
+        ] {
+            let file = |&(mount, path, is_new): &(&str, &str, bool)| ContainerFile {
+                mount: mount.into(),
+                path: path.into(),
+                is_new,
+            };
+            let mut usage = Usage::default();
+            usage.add(&["/claim".to_owned()], &files.iter().map(file).collect::<Vec<_>>());
+            usage.add(&["/claim".to_owned()], &[]);
+            assert_eq!(
+                usage.judge(&Check::new("a", crate::kinds::PVC_USED, "p")).map(|result| result.outcome),
+                expected,
+                "{files:?}"
+            );
+        }
+    }
 }

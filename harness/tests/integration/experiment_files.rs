@@ -22,17 +22,13 @@ fn a_check_or_a_placeholder_that_does_not_fit_is_bad_input() {
     let failover = "forEach: {store: {has: [failover]}}, ";
     for (keys, step, says) in [
         ("", "{faults: [{kill: $store}]}", "`$store` needs `forEach`"),
-        ("before: [members-agree], ", "{faults: [{kill: web}]}", "needs `voters` under `forEach.store.has`"),
-        (failover, "{faults: [{kill: $store}], checks: [replica-takeover]}", "needs one of these faults: `crash`"),
-        (failover, "{faults: [{crash: web}], checks: [replica-takeover]}", "on `$store` or on a `node`"),
-        (failover, "{faults: [{crash: $store, for: 1s}], checks: [one-primary]}", "without `id` or times"),
-        (failover, "{faults: [{crash: $store}], checks: [members-catch-up]}", "needs `voters`"),
+        ("before: [served-again], ", "{faults: [{kill: web}]}", "under the `checks` of a step"),
+        ("checks: [helm-uninstalls], ", "{faults: [reapply]}", "as the last entry of `steps`"),
+        (failover, "{faults: [{kill: $store}], checks: [replica-takeover]}", "a fault that keeps a primary away"),
         (failover, "{faults: [{kill: {most-sentinels: web}}]}", "only for `crash`"),
-        (failover, "{faults: [{crash: {replica: $store}}], checks: [replica-takeover]}", "the target `{primary"),
-        (failover, "{faults: [{crash: {primary: $store}}], checks: [primary-rejoins]}", "`replica-takeover` beside it"),
         (failover, "{faults: [{kill: {pod: $store}}]}", "does not fit here"),
         ("forEach: {store: {has: [failover, voters]}}, ", "{faults: [{kill: $store}]}", "exclude each other"),
-        ("", "{faults: [{freeze-node-of: {node: a}}], checks: [volumes-stay-bound]}", "`stop-node-of` a `node`"),
+        ("", "{faults: [{freeze-node-of: {node: a}}], checks: [volumes-stay-bound]}", "a node without power"),
         ("", "{faults: [{kill: [web, {each: web}]}]}", "the only target of its fault"),
         ("", "{faults: [{stop-node-of: {node: $any}}]}", "`$any` is no placeholder"),
     ] {

@@ -13,7 +13,7 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
-pub use primaries::{ONE_PRIMARY, PRIMARY_REJOINS, PRIMARY_RETURNS, REPLICA_TAKEOVER};
+pub use primaries::{NoPrimaryLost, ONE_PRIMARY, PRIMARY_REJOINS, PRIMARY_RETURNS, REPLICA_TAKEOVER};
 pub use replicas::{MEMBERS_AGREE, MEMBERS_CATCH_UP, REDUNDANCY_RETURNS, REPLICAS_CURRENT, REPLICAS_IN_SYNC};
 pub use sentinels::SENTINEL_QUORUM;
 pub use settings::{COMMITS_CONFIRMED, PromisedValue, STREAM_REPLICAS, is_met_by};

@@ -25,7 +25,7 @@ findings! {
     pub Primaries { members: Vec<String> } = "primaries" => format!("{} at the same time", list(members));
     OnePrimaryEach { primaries: Vec<String> } = "one-primary-each" => format!("primary: {}", primaries.join(", "));
     TakenOver { by: Vec<String> } = "taken-over" => format!("{} took over", list(by));
-    NoPrimaryLost = "no-primary-lost" => "the fault hit no primary";
+    pub NoPrimaryLost = "no-primary-lost" => "the fault hit no primary";
     MembersAgree { agree: usize, of: usize } = "members-agree" => format!("{agree} of {of} members agree");
 }
 

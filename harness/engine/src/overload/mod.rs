@@ -1,19 +1,17 @@
 //! Detects CPU overload of the machine that hosts the cluster. Under overload, a failure that consists only of probe
 //! timeouts says nothing about the deployment.
 //!
-//! - [`late_rules`]: whether late Service rules explain failed requests
-//! - [`limits`]: whether overload explains an exceeded limit
-//! - [`pressure`]: CPU pressure, and whether it explains a probe timeout
+//! - [`late_rules`]: late updates of Service rules
 //! - [`timeouts`]: whether pods were only late, or something else is wrong with them
 
 mod late_rules;
-mod limits;
-mod pressure;
 mod timeouts;
 
 pub(crate) use late_rules::LateRules;
 
 use crate::bus::now_us;
+use gauntlet_checks::grading::limits;
+use gauntlet_checks::grading::pressure::{Reading, Readings};
 use gauntlet_cluster::{Access, Cluster, ready};
 use gauntlet_findings::finding::RELIEF;
 use gauntlet_findings::words::list;
@@ -24,8 +22,7 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
-use parking_lot::Mutex;
-use pressure::{Reading, Readings};
+use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::MissedTickBehavior;
@@ -64,9 +61,8 @@ impl Processors {
         Self { readings, measuring, begun: ready::now() }
     }
 
-    /// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded.
-    pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
-        limits::unless_overloaded(result, &self.readings.lock(), now_us())
+    pub fn readings(&self) -> MutexGuard<'_, Readings> {
+        self.readings.lock()
     }
 
     /// Changes the outcome to inconclusive if the overload since sampling began explains that a workload did not start.
@@ -159,17 +155,11 @@ mod tests {
     }
 
     /// Readings for one minute on two processors.
-    pub fn readings(runnable: u64) -> Readings {
-        readings_from(0, runnable)
-    }
-
-    /// As `readings`, but with only one runnable task until second `busy_from`.
-    pub fn readings_from(busy_from: u64, runnable: u64) -> Readings {
+    fn readings(runnable: u64) -> Readings {
         let mut readings = Readings::default();
         for second in 0..=60 {
             let at_us = second * 1_000_000;
             let ticks = second * 200;
-            let runnable = if second < busy_from { 1 } else { runnable };
             readings.add(Reading { at_us, waited_us: at_us, ticks, stolen: 0, runnable, processors: 2 });
         }
         readings

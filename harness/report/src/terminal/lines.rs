@@ -158,12 +158,15 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
     }
 }
 
+/// A limit of an hour or more only guards against a wait that never ends, and is not shown.
+const UNLIMITED_MS: u64 = 3_600_000;
+
 /// The line for a waiting event: the condition, the elapsed time and the last observation.
 pub fn waiting(event: &Event) -> Option<String> {
     let Event::Waiting { scenario, what, last_seen, waited_ms, deadline_ms } = event else { return None };
     let waited = span(*waited_ms);
-    let limit = span(*deadline_ms);
-    Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
+    let limit = if *deadline_ms < UNLIMITED_MS { format!(" of {}", span(*deadline_ms)) } else { String::new() };
+    Some(format!("{}waiting for {what} ({waited}{limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
 /// How an event changes the live display: the scenario whose status line changes, and the line's new text. The scenario
@@ -172,7 +175,9 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),
         Event::Waiting { scenario, what, last_seen, deadline_ms, .. } => {
-            let text = format!("waiting for {what} (at most {}): {last_seen}", span(*deadline_ms));
+            let limit =
+                if *deadline_ms < UNLIMITED_MS { format!(" (at most {})", span(*deadline_ms)) } else { String::new() };
+            let text = format!("waiting for {what}{limit}: {last_seen}");
             Some((scenario.as_deref(), text))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some((Some(scenario), summary.clone())),

@@ -4,7 +4,7 @@
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
 use super::suspects::FailedCheck;
-use crate::experiments::replacement::DATA_KEPT;
+use gauntlet_checks::experiment::releases::DATA_KEPT;
 use gauntlet_findings::findings;
 use gauntlet_manifests::field::Field;
 use gauntlet_manifests::list;

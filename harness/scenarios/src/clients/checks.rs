@@ -6,7 +6,7 @@ use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use super::now_us;
 use gauntlet_checks::answers::{Answers, LATE_US};
-use gauntlet_checks::input::{self, LoadClient, LoadControl, NeedsQuorum, Refusals};
+use gauntlet_checks::input::{self, LoadClient, LoadControl};
 use gauntlet_checks::jobs_done::JobsDone;
 use gauntlet_checks::judge::JOBS_DONE;
 pub use gauntlet_checks::kinds::SERVICE_ANSWERS;
@@ -22,14 +22,13 @@ use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::Situation;
 use gauntlet_model::lint::NoIngressAllowed;
-use gauntlet_recording::{Check, Control, Proof, Subject, check_kinds};
+use gauntlet_recording::{Check, Control, Proof, Subject};
 use gauntlet_stores::driver;
 use gauntlet_stores::driver::client::CONSUMER;
 use std::time::Duration;
 
-check_kinds! {
-    pub SERVED_AFTER_FAULT = "served-again", "{clients} served again in time{after}";
-}
+pub use gauntlet_checks::experiment::store::clients::SERVED_AFTER_FAULT;
+pub use gauntlet_checks::experiment::terms::SHORTEST_LIMIT;
 
 findings! {
     NoSuchService = "no-such-service" => "the manifests have no such Service";
@@ -65,46 +64,14 @@ pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &C
 /// Checks that, without a fault, jobs were accepted and reached the promised state in time. This check is needed
 /// because the other checks accept any final state, so a system that refuses every job would pass them.
 pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
-    jobs_done(ctx, histories, &Situation::NoFault, 0);
-}
-
-/// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
-/// than promised. Records only a failed result.
-pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.overlay_contract().pipelines() {
         let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
-        let input = JobsDone {
-            check: ctx.check(JOBS_DONE, promise).when(situation.clone()).about(Subject::client(&pipeline.name.value)),
-            client: pipeline.name.value.clone(),
-            url: pipeline.submit.target().1.to_owned(),
-            done_state: pipeline.done_state.clone(),
-            done_within: pipeline.done_within.0,
-            tolerated_percent,
-        };
+        let input = JobsDone::new(ctx.check(JOBS_DONE, promise).when(Situation::NoFault), pipeline, 0);
         for result in histories.judge(ctx, &input) {
             let result = result.at(now_us() / 1000);
             ctx.record(if result.finding.is::<RequestFailed>() { ctx.unless_starved(result) } else { result });
         }
     }
-}
-
-/// Checks that no request of the `group` succeeded during the `window`, in which the store had no quorum.
-pub fn needs_quorum(
-    ctx: &InspectionContext,
-    histories: &Histories,
-    client: &str,
-    check: Check,
-    (window, group): (TimeWindow, OperationGroup),
-) {
-    histories.check(ctx, NeedsQuorum { check, client: client.to_owned(), group, window });
-}
-
-/// Checks that none of the client's published messages was acknowledged during the `window`, in which its stream had no
-/// quorum.
-pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
-    let client = client.to_owned();
-    let stream = histories.stream.clone();
-    histories.check(ctx, Refusals { check, client, stream, window });
 }
 
 /// A window in which a client had to be served.
@@ -136,9 +103,6 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
     };
     histories.check(ctx, input);
 }
-
-/// The default unavailability limit of a Service if the contract sets none. No default limit is shorter.
-pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Evaluates the control. The control is clean if, before the first fault, the clients saw no problem that could be
 /// mistaken for the effect of a fault.

@@ -18,7 +18,6 @@ use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{Error, Finding, built_in_check};
-use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{History, OperationGroup};
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::Situation;
@@ -97,7 +96,7 @@ pub struct Histories {
     pub stream: String,
     /// Whether any of the judge's checks failed on these histories.
     pub is_failed: bool,
-    by_client: ClientHistories,
+    pub by_client: ClientHistories,
 }
 
 impl Histories {
@@ -114,13 +113,6 @@ impl Histories {
     /// Runs a checker on the histories, and leaves it to the caller to record the results.
     pub fn judge(&self, ctx: &InspectionContext, input: &impl CheckInput) -> Vec<CheckResult> {
         ctx.judge(&self.by_client, input).results
-    }
-
-    /// The groups of a client's operations that match `is_wanted`.
-    pub fn groups(&self, client: &str, is_wanted: impl Fn(&OperationGroup) -> bool) -> Vec<OperationGroup> {
-        let attempts = self.get(client).into_iter().flat_map(|history| &history.attempts);
-        let groups: BTreeSet<&OperationGroup> = attempts.filter_map(|attempt| attempt.group.as_ref()).collect();
-        groups.into_iter().filter(|group| is_wanted(group)).cloned().collect()
     }
 }
 
@@ -273,14 +265,6 @@ impl<'a> Fleet<'a> {
     /// The situation of the current period.
     pub(super) fn situation(&self) -> Option<Situation> {
         self.state().periods.last().map(|period| period.situation.clone())
-    }
-
-    /// The time window of the first period with this situation.
-    pub fn window_of(&self, situation: &Situation) -> Option<TimeWindow> {
-        let state = self.state();
-        let mut periods = state.periods.iter().skip_while(|period| period.situation != *situation);
-        let from_us = periods.next()?.from_us;
-        Some(TimeWindow { from_us, to_us: periods.next().map_or_else(now_us, |next| next.from_us) })
     }
 
     /// Removes a client that can no longer do its work, so that its history is not checked. Records the result `why` in

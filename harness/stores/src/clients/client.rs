@@ -32,7 +32,7 @@ pub enum Client<'a> {
 }
 
 /// The name of the Services client.
-pub const SERVICES: &str = "services";
+pub use gauntlet_checks::experiment::facts::SERVICES;
 
 impl<'a> Client<'a> {
     /// The clients that write: to each store, through its proxies, and through the application's own API.

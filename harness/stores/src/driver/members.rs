@@ -65,8 +65,12 @@ impl<'a> Members<'a> {
 
     /// The name of the server's container in this pod.
     pub fn container(&self, pod: &str) -> &'a str {
-        let first = self.store.inferred.as_ref().map_or(self.workload.main_container(), |inferred| &inferred.container);
-        self.part(pod).map_or(first, |part| &part.container)
+        self.part(pod).map_or(self.first_container(), |part| &part.container)
+    }
+
+    /// The name of the server's container in the store's first workload.
+    pub fn first_container(&self) -> &'a str {
+        self.store.inferred.as_ref().map_or(self.workload.main_container(), |inferred| &inferred.container)
     }
 
     /// Whether a member mounts the PVC that this entry of a pod's `volumes` names.

@@ -7,10 +7,11 @@ use async_trait::async_trait;
 use futures::future::BoxFuture;
 use gauntlet_findings::{Finding, built_in_check, findings};
 use gauntlet_model::contract::OverlayContract;
-use gauntlet_model::contract::objective::Consensus;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::status::{Settings, Status};
 use std::time::Duration;
+
+pub use gauntlet_checks::experiment::facts::{Budget, Election};
 
 findings! {
     pub NoCli { store: String } = "no-cli" => format!("the contract does not say how to query {store} (`cli`)");
@@ -49,27 +50,6 @@ pub trait Replicated: Sync {
     /// Whether status queries need the `cli` command from the store's entry in the contract.
     fn needs_cli(&self) -> bool {
         false
-    }
-}
-
-/// Who chooses a store's primary.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Election {
-    /// Nobody: the primary keeps its role.
-    None,
-    /// A program beside the servers, such as Patroni.
-    ByManager,
-    BySentinels,
-    /// The primaries of the other shards.
-    ByPrimaries,
-    /// A majority of the members, which also has to agree on each write.
-    ByMembers,
-}
-
-impl Election {
-    /// Whether a lost primary is replaced by a promoted replica, which may lack the last writes.
-    pub fn is_failover(self) -> bool {
-        !matches!(self, Self::None | Self::ByMembers)
     }
 }
 
@@ -119,26 +99,6 @@ impl Question<'_> {
         answer: impl Future<Output = Result<T, String>>,
     ) -> Result<T, String> {
         if self.lost.iter().any(|lost| lost == pod) { Err("a fault has taken it".to_owned()) } else { answer.await }
-    }
-}
-
-/// The times within which clients must be served again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Budget {
-    /// After the loss of a member.
-    pub resume: Duration,
-    /// After the return of the quorum.
-    pub restore: Duration,
-}
-
-impl Budget {
-    pub fn of_failover(within: Duration) -> Self {
-        Self { resume: within, restore: within }
-    }
-
-    /// `slowest` is the longest time that one election takes.
-    pub fn of_consensus(objective: &Consensus, slowest: Duration) -> Self {
-        Self { resume: objective.resume.for_election(slowest), restore: objective.restore.for_election(slowest) }
     }
 }
 

@@ -15,14 +15,7 @@ use gauntlet_recording::{Check, CheckKind, Subject};
 use parking_lot::Mutex;
 use std::time::Duration;
 
-/// How long replicas may take to be in sync. This covers the first sync of a small dataset, and the time that a
-/// failover manager needs to turn a second primary into a replica.
-pub const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
-
-/// How long the store's Sentinels may take to notice a change and act on it.
-pub fn sentinels_within(status: &Status) -> Duration {
-    status.settings.detects_after.unwrap_or_default().saturating_add(IN_SYNC_WITHIN)
-}
+pub use gauntlet_checks::experiment::store::IN_SYNC_WITHIN;
 
 /// Creates a check that `condition` is met `within` the given time from now.
 pub fn expect(check: Check, condition: Condition, within: Duration) -> StatusCheck {

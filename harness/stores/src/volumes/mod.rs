@@ -4,13 +4,7 @@
 pub mod own;
 pub mod section;
 
-use gauntlet_recording::check_kinds;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
-
-check_kinds! {
-    pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
-        "the volumes {subject} do not keep their pods on one node: {finding}";
-}
 
 /// The two wordings with which the scheduler rejects a node because the pod's volume is on another node.
 const CONFLICTS: [&str; 2] = ["volume node affinity conflict", "PersistentVolume's node affinity"];

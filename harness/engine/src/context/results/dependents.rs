@@ -4,7 +4,6 @@
 use super::ResultContext;
 use crate::evidence::has_defect;
 use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_findings::{Finding, Outcome};
 use gauntlet_model::connections::Peer;
 use gauntlet_model::proposal::{Dependents, OperatorAbsent};
 use gauntlet_recording::{CheckResult, Subject};
@@ -18,20 +17,16 @@ impl ResultContext {
         if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }
     }
 
-    /// Changes the outcome to inconclusive if every workload that the check is about depends on an absent operator. A
-    /// check of a pod or a Service is about the workloads behind it. A defect of the workload itself stays a failure.
-    pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
-        let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed) && !has_defect(&result);
-        if !is_judged || self.release.system.absent_operators.is_empty() {
-            return result;
+    /// The absent operator on which every workload depends that the result is about. A check of a pod or a Service is
+    /// about the workloads behind it. `None` for a defect of the workload itself.
+    pub(super) fn absent_operator(&self, result: &CheckResult) -> Option<OperatorAbsent> {
+        if has_defect(result) || self.release.system.absent_operators.is_empty() {
+            return None;
         }
         let dependents = self.dependents();
         let workloads = result.check.subject.iter().flat_map(|subject| self.workloads_behind(subject));
         let reasons: Option<Vec<_>> = workloads.map(|workload| dependents.get(&workload)).collect();
-        let Some(reason) = reasons.and_then(|mut reasons| reasons.pop()) else { return result };
-        let seen = result.is_failed().then(|| result.finding.clone());
-        let finding = Finding::from(OperatorAbsent { seen, ..reason.clone() });
-        CheckResult { outcome: Outcome::Inconclusive, finding, ..result }
+        reasons?.pop().cloned()
     }
 
     fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {

@@ -8,13 +8,12 @@ use crate::bus::{Emitter, now_us};
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::histories::{self, ClientHistories};
 use crate::overload::{LateRules, Processors};
-use gauntlet_checks::expected_failure::{self};
-use gauntlet_checks::kinds::ALWAYS_A_POD;
+use gauntlet_checks::grading::{self, Circumstances};
 use gauntlet_checks::step::StepResult;
-use gauntlet_checks::{CheckInput, Checked, SavedInput};
-use gauntlet_findings::{Finding, Outcome};
+use gauntlet_checks::{AnyInput, CheckInput, Checked};
+use gauntlet_findings::Finding;
 use gauntlet_histories::history::{History, Operation, OperationGroup};
-use gauntlet_manifests::undeclared::UndeclaredPorts;
+use gauntlet_manifests::undeclared::UndeclaredPort;
 use gauntlet_model::contract::expected_failure::ExpectedFailure;
 use gauntlet_model::{Capability, Situation};
 use gauntlet_recording::event::{Event, Phase};
@@ -70,26 +69,33 @@ impl Deref for ResultContext {
 }
 
 impl ResultContext {
+    /// The scenario's name, as in the ids of its checks.
+    pub fn scenario(&self) -> &str {
+        self.info.name
+    }
+
     /// Creates a check of this scenario. If `promise` is the id of a built-in check, and a promise of the contract
     /// lists that id under `builtInChecks`, the check counts for that promise instead.
     pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result, after adjusting its outcome. Results of unconfirmed promises and expected failures do not
-    /// affect the verdict. A pass becomes a skip if a stub answered on a port that no container declares. A failure
-    /// becomes inconclusive if the limit was narrowly exceeded on an overloaded machine, or if a late update of the
-    /// Services' forwarding rules may explain it.
+    /// Records a result as it [counts](grading::graded) for the verdict.
     pub fn record(&self, result: CheckResult) {
         let Grading { is_strict, expected_failures, processors, late_rules } = &*self.grading;
-        let result = self.unless_operator_absent(result.strict(*is_strict));
-        let result = match self.answered_by_stub(&result) {
-            Some(finding) => CheckResult { outcome: Outcome::Skipped, finding, ..result },
-            None => result,
+        let pressure = processors.readings();
+        let circumstances = Circumstances {
+            is_strict: *is_strict,
+            expected_failures,
+            is_unconfirmed: self.is_unconfirmed(&result.check.promise),
+            absent_operator: self.absent_operator(&result),
+            undeclared_port: self.undeclared_port(&result.check),
+            pressure: &pressure,
+            late_rules: &late_rules.updates(),
+            now_us: now_us(),
         };
-        let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
-        let result = processors.unless_overloaded(expected_failure::counted(expected_failures, result));
-        let result = late_rules.unless_late(result);
+        let result = grading::graded(result, circumstances);
+        drop(pressure);
         let result = CheckResult { recorded_ms: result.is_failed().then(|| now_us() / 1000), ..result };
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
         if result.is_failed() {
@@ -98,17 +104,11 @@ impl ResultContext {
         self.observe(|observations| observations.checks.push(result));
     }
 
-    /// Returns a finding if the check passed only because a stub answered on a port that no container declares. The
-    /// real program may not listen on that port.
-    fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
-        // The check that a Service always has a ready pod does not depend on which port answers.
-        let depends_on_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
-        let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| depends_on_answers) else {
-            return None;
-        };
+    /// The port behind the check's Service on which only a stub is known to answer.
+    fn undeclared_port(&self, check: &Check) -> Option<&UndeclaredPort> {
+        let Some(Subject::Client(name)) = &check.subject else { return None };
         let endpoint = self.endpoints.iter().find(|endpoint| endpoint.name == *name)?;
-        let port = self.undeclared_ports().iter().find(|port| port.is_behind(endpoint))?;
-        Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
+        self.undeclared_ports().iter().find(|port| port.is_behind(endpoint))
     }
 
     /// Records a metric that belongs to no check.
@@ -162,18 +162,18 @@ impl ResultContext {
 
     /// As [`Self::check_histories`], but does not record the results. The caller records them, for example after ruling
     /// out an overloaded machine as their cause.
-    pub fn judge(&self, histories: &ClientHistories, input: &impl CheckInput) -> Checked {
-        let files = input.histories().into_iter().filter_map(|client| {
+    pub fn judge(&self, histories: &ClientHistories, input: &dyn AnyInput) -> Checked {
+        let files = input.clients_read().into_iter().filter_map(|client| {
             let (file, _) = histories.get(client)?;
             Some((client.to_owned(), file.clone()))
         });
-        let saved = SavedInput::new(files.collect(), input);
+        let saved = input.saved(files.collect());
         if !self.is_muted
             && let Err(error) = histories::save_input(&self.directory, &saved, &self.redactor)
         {
             self.note(format!("cannot save the input for a recheck: {error}"));
         }
-        input.judge(&|client| histories.get(client).map(|(_, history)| history))
+        input.checked(&|client| histories.get(client).map(|(_, history)| history))
     }
 
     /// Reports the connections that each source was expected to be able to open, and those that it could open.

@@ -2,9 +2,11 @@
 //! pods must become ready. This shows that quotas, nodes and placement rules leave room for that many pods.
 
 use super::pace;
-use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, record_absent, targets};
+use crate::clients::now_us;
+use crate::experiments::recorder::Recorder;
 use gauntlet_checks::autoscalers::{MAXIMUM_STARTS, Maximum, READY_WITHIN, SCALES_OUT, STALLED_AFTER, ScaleUp};
+use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
@@ -86,11 +88,12 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
 }
 
 impl Target {
-    /// Records whether the autoscaler scales up, at what rate, and whether its maximum number of pods becomes ready.
-    pub async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
+    /// Waits until the autoscaler has scaled up and its maximum number of pods is ready, and returns what it has done.
+    pub async fn watch(&self, ctx: &ScenarioContext, recorder: &Recorder<'_>, began_us: u64) -> Answer {
+        let mut answer = Answer::default();
         let name = &self.scaled.name;
         let workload = self.workload();
-        let loaded_at = history.now();
+        let loaded_at = Duration::from_micros(now_us() - began_us);
         let view = ctx.view();
         let progress = ctx.progress();
         let mut growth = Growth::new(self.scaled.replicas);
@@ -101,20 +104,22 @@ impl Target {
         };
         let what = format!("{} pods of {name}", self.maximum);
         let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
-        ctx.check_input(ScaleUp { check: self.check(ctx, SCALES_OUT), before: self.scaled.replicas, wanted });
+        answer.input(ScaleUp { check: self.check(ctx, SCALES_OUT), before: self.scaled.replicas, wanted });
         if wanted <= self.scaled.replicas {
-            return;
+            return answer;
         }
-        pace::check(ctx, self, history, loaded_at);
+        pace::since(ctx, recorder, self, began_us, loaded_at).into_iter().for_each(|pace| answer.input(pace));
         if wanted < self.maximum {
             let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
-            return ctx.record(self.check(ctx, MAXIMUM_STARTS).inconclusive(slow));
+            answer.result(self.check(ctx, MAXIMUM_STARTS).inconclusive(slow));
+        } else {
+            answer.input(self.await_maximum(ctx).await);
         }
-        self.await_maximum(ctx).await;
+        answer
     }
 
-    /// Records whether all pods that the autoscaler wants become ready.
-    async fn await_maximum(&self, ctx: &ScenarioContext) {
+    /// Waits until all pods that the autoscaler wants are ready.
+    async fn await_maximum(&self, ctx: &ScenarioContext) -> Maximum {
         let workload = self.workload();
         let view = ctx.view();
         let mut last_seen = String::new();
@@ -131,13 +136,13 @@ impl Target {
         let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
         let check = self.check(ctx, MAXIMUM_STARTS);
         let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        ctx.check_input(Maximum {
+        Maximum {
             check,
             shortfall: ready.is_err().then_some(last_seen),
             lacks_only_room: is_only_room_lacking(&problems),
             quota: only_quota(&problems, unready.overdue(Instant::now())).cloned().map(Finding::from),
             is_simulated: ctx.cluster().is_simulated(),
-        });
+        }
     }
 }
 

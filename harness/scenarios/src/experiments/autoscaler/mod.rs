@@ -2,20 +2,18 @@
 //!
 //! - [`load`]: scaling up under load
 //! - [`pace`]: the rate of scale-up
-//! - [`replicas`]: desired replicas over time
 //! - [`scale_down`]: scaling down after the load
 //! - [`target`]: which autoscalers are tested
 //! - [`thresholds`]: the usage at which pods are added
 
 pub mod load;
 pub mod pace;
-pub mod replicas;
 pub mod scale_down;
 pub mod target;
 pub mod thresholds;
 
 pub use scale_down::SCALED_DOWN;
-pub use target::{LOADED, measured};
+pub use target::{LOADED, loaded, measured};
 
 use gauntlet_findings::Finding;
 use gauntlet_findings::built_in_check::BuiltInCheck;

@@ -1,29 +1,34 @@
 //! Checks that autoscalers add pods as fast as the contract says, and no faster. If the contract promises no rate,
 //! nothing is checked, because the check would only test Kubernetes' own controller.
 
-use super::replicas::ReplicaHistory;
 use super::target::{Target, merged};
 use crate::clients::now_us;
+use crate::experiments::recorder::Recorder;
 use gauntlet_checks::autoscalers::{Pace, SCALE_UP_PACE};
 use gauntlet_checks::scaling::is_disabled;
 use gauntlet_engine::ScenarioContext;
 use std::time::Duration;
 
-/// Records whether the scale-up rate so far is as promised. `loaded` is the time in `history` by which the autoscaler
-/// had seen the load.
-pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, loaded: Duration) {
+/// The scale-up since `began_us`. `loaded` is the time from then by which the autoscaler had seen the load.
+pub fn since(
+    ctx: &ScenarioContext,
+    recorder: &Recorder<'_>,
+    target: &Target,
+    began_us: u64,
+    loaded: Duration,
+) -> Option<Pace> {
     let promised = target.promised_rules(ctx, "scaleUp");
-    let Some((promise, rules)) = promised.filter(|(_, rules)| !is_disabled(rules)) else { return };
+    let (promise, rules) = promised.filter(|(_, rules)| !is_disabled(rules))?;
     let mut check = target.check(ctx, SCALE_UP_PACE);
     check.promise = promise.to_owned();
-    history.note(&ctx.view().snapshot());
-    ctx.check_input(Pace {
+    recorder.sample_cluster();
+    Some(Pace {
         check,
         rules: merged(&target.scale_up, rules),
-        steps: history.steps(),
+        steps: recorder.replicas_since(&target.workload(), began_us),
         maximum: target.maximum.unsigned_abs(),
         loaded,
-        now: history.now(),
+        now: Duration::from_micros(now_us() - began_us),
         now_us: now_us(),
-    });
+    })
 }

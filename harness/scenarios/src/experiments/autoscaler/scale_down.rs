@@ -1,12 +1,13 @@
 //! Applies CPU load until an autoscaler has scaled up, and then removes the load. The autoscaler must scale down to its
 //! minimum, after its stabilization window and as fast as its policies allow, which takes minutes.
 
-use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets};
+use crate::clients::now_us;
+use crate::experiments::recorder::Recorder;
 use gauntlet_checks::autoscalers::{Removals, SCALES_IN};
+use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_checks::scaling::is_disabled;
-use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::load::{LoadPods, Scaled};
@@ -68,13 +69,16 @@ pub fn fault(target: &Target) -> LoadPods {
     LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * LOAD_FACTOR)
 }
 
-/// Stops the load once pods were added, and records the scale-down.
+/// Stops the load once pods were added, and waits for the scale-down.
 ///
 /// # Errors
 /// The load could not be removed.
-pub async fn watch(ctx: &ScenarioContext, target: Target) -> Result<(), Error> {
-    let Some(case) = ScaleDownTest::prepare(ctx, target).await else { return Ok(()) };
-    case.watch(ctx).await
+pub async fn watch(ctx: &ScenarioContext, recorder: &Recorder<'_>, target: Target) -> Result<Answer, Error> {
+    let mut answer = Answer::default();
+    if let Some(case) = ScaleDownTest::prepare(ctx, target).await {
+        case.watch(ctx, recorder, &mut answer).await?;
+    }
+    Ok(answer)
 }
 
 /// An autoscaler, and how it has to remove pods.
@@ -116,7 +120,7 @@ impl ScaleDownTest {
         Some(Self { target, rules, check })
     }
 
-    async fn watch(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    async fn watch(&self, ctx: &ScenarioContext, recorder: &Recorder<'_>, answer: &mut Answer) -> Result<(), Error> {
         let scaled = &self.target.scaled;
         let workload = self.target.workload();
         let has_more = |snapshot: &Snapshot| match workload.counts(snapshot) {
@@ -128,38 +132,30 @@ impl ScaleDownTest {
         scaled.remove_load(ctx.cluster()).await?;
         if added.is_err() {
             let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
-            ctx.record(self.check.inconclusive(none));
+            answer.result(self.check.inconclusive(none));
             return Ok(());
         }
-        let history = ReplicaHistory::begin(workload);
-        let judged = self.await_removal(ctx, &history).await;
-        let steps = history.steps();
-        let now = history.now();
-        let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
-        match judged {
-            Ok(_) if is_needed => ctx.record(self.check.inconclusive(PodsStillNeeded)),
-            Ok(_) => {
-                let minimum = self.target.minimum;
-                ctx.check_input(Removals { check: self.check.clone(), rules: self.rules.clone(), steps, minimum, now });
-            }
-            Err(late) => ctx.record(self.check.inconclusive(late.finding(None))),
-        }
-        Ok(())
-    }
-
-    /// Waits until the scale-down in `history` can be judged.
-    async fn await_removal(
-        &self,
-        ctx: &ScenarioContext,
-        history: &ReplicaHistory,
-    ) -> Result<ScaledDown, TimedOut<String>> {
+        let from_us = now_us();
         let minimum = self.target.minimum;
-        let judge = |snapshot: &Snapshot| {
-            let wanted = history.note(snapshot).ok_or_else(|| "its number of pods is changing".to_owned())?;
-            let judged = ScaleDown::from_rules(&self.rules).judge(&history.steps(), minimum, history.now());
+        let seen = || (recorder.replicas_since(&workload, from_us), Duration::from_micros(now_us() - from_us));
+        let judge = async || {
+            let (steps, now) = seen();
+            let wanted = steps.last().map_or(0, |(_, wanted)| *wanted);
+            let judged = ScaleDown::from_rules(&self.rules).judge(&steps, minimum, now);
             judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
         };
-        let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
-        ctx.view().wait_for(&what, LONGEST_SCALE_DOWN, ctx.progress(), judge).await
+        recorder.sample_cluster();
+        let what = format!("the autoscaler of {} to remove pods", scaled.name);
+        let judged = ctx.poll_until(&what, LONGEST_SCALE_DOWN, judge).await;
+        let (steps, now) = seen();
+        let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
+        match judged {
+            Ok(_) if is_needed => answer.result(self.check.inconclusive(PodsStillNeeded)),
+            Ok(_) => {
+                answer.input(Removals { check: self.check.clone(), rules: self.rules.clone(), steps, minimum, now });
+            }
+            Err(late) => answer.result(self.check.inconclusive(late.finding(None))),
+        }
+        Ok(())
     }
 }

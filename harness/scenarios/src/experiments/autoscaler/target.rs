@@ -1,6 +1,7 @@
 //! Autoscalers that can scale up on CPU usage, and their target workloads.
 
 use gauntlet_checks::conformance::identity;
+use gauntlet_checks::experiment::recording::ClusterState;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -53,13 +54,17 @@ pub struct Target {
 
 /// The autoscalers that can scale up on CPU usage.
 pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
+    with_replicas(objects, |workload| Some(workload.counts(snapshot)?.1))
+}
+
+fn with_replicas(objects: &[Value], replicas_of: impl Fn(&WorkloadRef) -> Option<i32>) -> Vec<Target> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     let target = |scaler: &Manifest| {
         let spec = &scaler.object["spec"];
         let scaled = manifests.workloads.iter().find(|workload| workload.is_scaled_by(scaler))?;
         let workload = WorkloadRef::new(scaled.kind, scaled.namespace, scaled.name);
-        let (_, replicas) = workload.counts(snapshot)?;
+        let replicas = replicas_of(&workload)?;
         let unreachable = gauntlet_model::lint::unreachable(scaled, spec);
         let maximum = i32::try_from(spec["maxReplicas"].as_i64()?).ok()?;
         let labels = scaled.labels().into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -103,6 +108,15 @@ pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Resul
         found.push(target.clone());
     }
     Ok(found)
+}
+
+/// The autoscalers of these workloads, as they were `before` the load.
+pub fn loaded(ctx: &ScenarioContext, workloads: &[WorkloadRef], before: &ClusterState) -> Vec<Target> {
+    let replicas = |workload: &WorkloadRef| {
+        workloads.iter().find(|loaded| (&loaded.namespace, &loaded.name) == (&workload.namespace, &workload.name))?;
+        i32::try_from(before.workload(&workload.namespace, &workload.name)?.wanted?).ok()
+    };
+    with_replicas(ctx.deployed_objects(), replicas)
 }
 
 /// Target CPU utilization, in percent of the request. An autoscaler without `spec.metrics` scales on CPU.

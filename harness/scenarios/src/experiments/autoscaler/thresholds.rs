@@ -3,6 +3,7 @@
 //! the autoscaler, because its status shows both the usage that it saw and its decision.
 
 use super::target::{Target, targets};
+use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::thresholds::{Decisions, NoDecision, Step, THRESHOLDS};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_engine::ScenarioContext;
@@ -56,14 +57,15 @@ pub fn fault(ctx: &ScenarioContext, target: &Target) -> Option<LoadPods> {
     Some(LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory))
 }
 
-/// Raises the usage above each promised target in turn, and records the autoscaler's decisions.
+/// Raises the usage above each promised target in turn, and returns the autoscaler's decisions.
 ///
 /// # Errors
 /// The load could not be simulated.
-pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error> {
+pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<Answer, Error> {
+    let mut answer = Answer::default();
     let steps = promised_steps(ctx, target);
     if steps.is_empty() {
-        return Ok(());
+        return Ok(answer);
     }
     let mut decisions = Vec::new();
     for step in steps {
@@ -73,8 +75,8 @@ pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::at_timeout)));
     }
-    ctx.check_input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
-    Ok(())
+    answer.input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
+    Ok(answer)
 }
 
 /// Waits for the autoscaler's decision at this usage: whether it adds pods.

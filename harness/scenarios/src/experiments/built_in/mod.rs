@@ -7,9 +7,7 @@ mod promises;
 use crate::experiments::certificate::section::Renewal;
 use crate::experiments::drain::member_down::replicated_sets;
 use crate::experiments::experiment::file;
-use crate::experiments::schedule::{
-    Fault, Feature, Placeholder, Schedule, SetUp, Step, StepCheck, Target, WorkloadSet,
-};
+use crate::experiments::schedule::{Action, Fault, Feature, Placeholder, Schedule, SetUp, Step, Target, WorkloadSet};
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
@@ -78,7 +76,7 @@ impl BuiltIn {
     }
 
     fn follows_renewals(&self) -> bool {
-        self.steps().any(|step| step.has(StepCheck::NewCertificateServed))
+        self.entries.iter().flat_map(Schedule::actions).any(|action| matches!(action.value, Action::RunRenewal))
     }
 
     fn protocols(&self) -> impl Iterator<Item = &str> {

@@ -3,12 +3,12 @@
 
 use crate::experiments::certificate::section::Renewal;
 use crate::experiments::drain::floor;
-use crate::experiments::experiment::checks::drains;
-use crate::experiments::experiment::checks::helm::NoChart;
 use crate::experiments::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::experiments::long_running_pods::has_long_running_pods;
-use crate::experiments::schedule::{ExperimentCheck, Fault, Placeholder, Schedule, WorkloadSet};
+use crate::experiments::replacement::helm::NoChart;
+use crate::experiments::schedule::{Fault, Placeholder, Schedule, WorkloadSet};
 use crate::experiments::{autoscaler, calls};
+use gauntlet_checks::experiment::quorums;
 use gauntlet_findings::{Finding, built_in_check, findings};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::reference::Ref;
@@ -57,7 +57,7 @@ pub fn of<'a>(deployment: OverlayContract<'a>, entry: &Schedule) -> Promises<'a>
         (_, Some(Placeholder::Workloads(WorkloadSet::DurableStores))) => of_durable_stores(deployment),
         (_, Some(Placeholder::Workloads(WorkloadSet::Workers))) => of_workers(deployment),
         (_, Some(Placeholder::BusiestZone)) => of_zones(deployment),
-        _ if entry.has(ExperimentCheck::QuorumDuringRollout) => of_rollouts(deployment),
+        (Fault::Restart(_), _) => of_rollouts(deployment),
         _ => has_long_running_pods(deployment).map(|()| vec![]),
     }
 }
@@ -76,7 +76,7 @@ fn of_quorums(deployment: OverlayContract<'_>) -> Promises<'_> {
     if !has_quorum && !has_pdb {
         return Err(NoQuorumToKeep.into());
     }
-    let objective = drains::objective(deployment).map(|drain| &drain.promise);
+    let objective = quorums::objective(deployment).map(|drain| &drain.promise);
     Ok(ids(deployment.quorums().map(|quorum| &quorum.promise).chain(objective)))
 }
 

@@ -1,8 +1,10 @@
 //! Finds which workloads of the running deployment call which others, and builds the faults that disturb these calls.
 //!
 //! - `edges`: extracts dependencies from the connection graph, and groups those that can be disrupted together
+//! - `probes`: how long the probes of pods tolerate a failure, and which containers they have killed
 
 pub mod edges;
+pub mod probes;
 
 use edges::Dependency;
 use gauntlet_cluster::images::is_substitute;

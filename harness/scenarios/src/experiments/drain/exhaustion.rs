@@ -3,8 +3,8 @@
 
 use super::attempt;
 use super::floor::Floor;
-use super::watch::Watcher;
 use crate::experiments::eviction::pdbs::selects;
+use crate::experiments::recorder::Recorder;
 use futures::future::try_join_all;
 use gauntlet_checks::disruption;
 use gauntlet_checks::pdbs::{IdlePdb, PDB_LIMITS_EVICTIONS, PdbAnswers};
@@ -53,17 +53,17 @@ struct Answers {
 ///
 /// # Errors
 /// The API gave neither a grant nor a refusal.
-pub async fn exhaust_pdbs(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
+pub async fn exhaust_pdbs(ctx: &ScenarioContext, floors: &[Floor<'_>], recorder: &Recorder<'_>) -> Result<(), Error> {
     let mut promised: Vec<Pdb<'_>> = ctx.overlay_contract().pdbs().collect();
     let snapshot = ctx.view().snapshot();
     let mut unpromised = own_pdbs(ctx, &snapshot);
     unpromised.retain(|pdb| !promised.iter().any(|listed| selects_any(pdb, &pods_of(listed.workload, &snapshot))));
     let mut handled_floors = BTreeSet::new();
-    for floor in &watcher.floors {
+    for floor in floors {
         if !handled_floors.insert(floor.name()) {
             continue;
         }
-        watcher.began(Situation::PodsEvicted(floor.name()));
+        recorder.evicting(Situation::PodsEvicted(floor.name()));
         if let Some(index) = promised.iter().position(|pdb| pdb.workload.name.value == floor.name()) {
             exhaust_promised(ctx, promised.remove(index)).await?;
             continue;

@@ -3,6 +3,8 @@
 
 use crate::clients::Fleet;
 use crate::experiments::eviction::pdbs::selects;
+use gauntlet_checks::experiment::facts;
+use gauntlet_checks::experiment::quorums::QUORUM_KEPT;
 use gauntlet_checks::pdbs::QuorumCover;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
@@ -12,18 +14,14 @@ use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::contract::store::Store;
 use gauntlet_model::contract::workload::WorkloadEntry;
 use gauntlet_model::contract::{OverlayContract, policy};
+use gauntlet_recording::Subject;
 use gauntlet_recording::status::Quorum;
-use gauntlet_recording::{Subject, check_kinds};
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
 use std::time::Duration;
-
-check_kinds! {
-    pub QUORUM_KEPT = "quorum-kept", "every eviction leaves a quorum of {subject} ready";
-}
 
 findings! {
     QuorumUnknown { why: String } = "quorum-unknown" =>
@@ -77,6 +75,17 @@ impl<'a> Floor<'a> {
 
     pub fn pods(&self, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
         self.workloads.iter().flat_map(|workload| ready::pods_of(workload, snapshot)).collect()
+    }
+
+    /// The floor as checks read it.
+    pub fn recorded(&self) -> facts::Floor {
+        let workloads = self.workloads.iter().map(|entry| (entry.namespace.value.clone(), entry.name.value.clone()));
+        facts::Floor {
+            workloads: workloads.collect(),
+            members: self.members,
+            needed: self.needed,
+            promise: self.promise.to_owned(),
+        }
     }
 
     /// How many members may be down at once.

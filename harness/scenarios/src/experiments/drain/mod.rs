@@ -1,7 +1,6 @@
 //! Quorums and PDBs under evictions.
 //!
 //! - [`floor`]: how many pods have to stay ready, according to the stores and the contract
-//! - [`watch`]: how many members were ready at every moment, and why members went down
 //! - [`attempt`]: deliberate evictions, and what the contract promises of them
 //! - [`exhaustion`]: evicts pods until no PDB allows a further eviction
 //! - [`member_down`]: the member that is down when a drain begins
@@ -10,4 +9,3 @@ pub mod attempt;
 pub mod exhaustion;
 pub mod floor;
 pub mod member_down;
-pub mod watch;

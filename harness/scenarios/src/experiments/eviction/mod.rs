@@ -22,9 +22,6 @@ check_kinds! {
     pub DRAIN_COMPLETES = "drain-completes", "draining {subject} completes", "{subject} cannot be drained: {finding}";
 }
 
-/// The usual timeout of `kubectl drain` during an upgrade.
-pub(crate) const EMPTY_WITHIN: Duration = Duration::from_secs(120);
-
 /// Evicts the pods of a cordoned node. Records and returns whether the node was empty in time. If the manifests show
 /// that a PDB will never allow the drain, gives up at the first refusal instead of waiting for the timeout.
 pub(crate) async fn empty_node(

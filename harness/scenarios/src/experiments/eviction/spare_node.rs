@@ -2,24 +2,20 @@
 //! a spare zone.
 
 use super::pdbs::{allowance, selects};
+use gauntlet_checks::experiment::releases::NEEDS_NO_SPARE_NODE;
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_findings::built_in_check::{DRAINS, RESTARTS};
+use gauntlet_findings::built_in_check::DRAINS;
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_manifests::node_count::{self, NeedsSpareNode};
 use gauntlet_manifests::{Manifest, Manifests};
-use gauntlet_recording::{Subject, check_kinds};
+use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
-
-check_kinds! {
-    NEEDS_NO_SPARE_NODE = "needs-no-spare-node", "pods of {subject} are replaced without a spare node",
-        "{subject} needs a spare node: {finding}";
-}
 
 findings! {
     RolledOutOnSpare { places: String } = "rolled-out-on-spare" => format!(
@@ -38,18 +34,19 @@ findings! {
 
 const HINT: &str = "if your cluster has more nodes and zones, state their number with --nodes";
 
-/// Judges the workloads that have completed a rollout since `before`.
-pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
+/// The workloads that have completed a rollout since `before` only with the spare node, each with that finding.
+pub(crate) fn rollouts(ctx: &ScenarioContext, before: &Snapshot) -> Vec<(String, Finding)> {
+    let mut found = Vec::new();
     let now = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.deployed_objects());
     for cramped in with_spare(ctx, &Manifests::new(&manifests)).iter().filter(|cramped| rollout_needs_spare(cramped)) {
         let workload = WorkloadRef::from(cramped.workload);
         let has_new_pod = workload.pods(&now).any(|new| workload.pods(before).all(|old| old.uid() != new.uid()));
         if has_new_pod && workload.shortfall(&now).is_none() {
-            let check = ctx.check(NEEDS_NO_SPARE_NODE, RESTARTS.id).about(Subject::workload(&workload.name));
-            ctx.record(check.warning(Finding::from(RolledOutOnSpare { places: places(cramped) }).hint(HINT)));
+            found.push((workload.name, Finding::from(RolledOutOnSpare { places: places(cramped) }).hint(HINT)));
         }
     }
+    found
 }
 
 /// Reports the workloads whose evicted pods needed the spare node during a completed drain of `node`. `before` is the

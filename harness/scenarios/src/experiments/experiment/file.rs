@@ -1,18 +1,19 @@
 //! Plans and runs an experiment that is defined in a file. Built-in experiments and users' experiments share this code.
 
-use super::checks::helm::NoChart;
 use super::run::Run;
 use super::running::RunningExperiment;
-use super::store::{self, StoreChecks};
-use super::{checks, placeholders};
+use super::{placeholders, preconditions, subject};
 use crate::clients::{Client, Load, Started, start_all};
-use crate::experiments::drain::floor;
-use crate::experiments::drain::watch::Watcher;
+use crate::experiments::drain::floor::{self, Floor};
+use crate::experiments::fault::victims::RolesUnknown;
 use crate::experiments::replacement::configuration::Configuration;
+use crate::experiments::replacement::helm::{self, NoChart};
 use crate::experiments::schedule::{
-    Condition, ExperimentCheck, Fault, Feature, Impact, Loss, Placeholder, Schedule, SetUp, Step, Target,
-    without_namespace,
+    Action, Condition, Fault, Feature, Impact, Placeholder, STORE, Schedule, SetUp, Step, Target, without_namespace,
 };
+use futures::FutureExt;
+use gauntlet_checks::experiment::Source;
+use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_cluster::host::programs;
 use gauntlet_engine::{Plan, ScenarioContext};
 use gauntlet_findings::words::plural;
@@ -21,6 +22,7 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::Subject;
 use gauntlet_recording::verdict::MissingCapability;
+use gauntlet_stores::driver::replicated::Question;
 use gauntlet_stores::driver::{Members, replicated};
 
 findings! {
@@ -35,8 +37,6 @@ findings! {
     };
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
-    RolesUnknown { workload: String } = "roles-unknown"
-        => format!("Gauntlet cannot find the primary of {workload}: list it under `stores`, or name a `pod`");
     ProgramMissing { program: String } = "program-missing"
         => format!("the test needs {program}, which is not installed");
     ImageReplaced { image: String } = "image-replaced"
@@ -74,10 +74,10 @@ pub fn plans<'a>(
         return vec![plan(None).judges(promises)];
     };
     let stores = deployment.stores().filter(|store| accepts_store(store));
-    let stores = stores.filter(|store| store::is_selected(deployment, store, &subjects.store));
+    let stores = stores.filter(|store| subject::is_selected(deployment, store, &subjects.store));
     let plans = stores.map(|store| {
-        let plan = store::without_experiment(deployment, store, entry).unwrap_or_else(|| plan(Some(store)));
-        plan.about(Subject::store(&store.name.value)).judges(store::promises(deployment, store, entry))
+        let plan = subject::without_experiment(deployment, store, entry).unwrap_or_else(|| plan(Some(store)));
+        plan.about(Subject::store(&store.name.value)).judges(subject::promises(deployment, store, entry))
     });
     plans.collect()
 }
@@ -111,7 +111,7 @@ fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Op
 /// Runs the experiment for one subject: checks the preconditions, starts the clients and checks them without a fault,
 /// runs the steps, and judges the clients' histories.
 async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> Result<(), Error> {
-    if !can_run(ctx, entry) || !checks::before(ctx, entry).await? {
+    if !can_run(ctx, entry) || !preconditions::without_clients(ctx, entry).await? {
         return Ok(());
     }
     ctx.redactor.learn(entry.actions().flat_map(|action| action.objects()));
@@ -122,29 +122,43 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
         ctx.sync_set_up().await?;
     }
     let members = store.map(|store| Members::new(ctx, store)).transpose()?;
-    let written = members.map_or(Ok(entry.steps.clone()), |members| store::bound_steps(members, entry))?;
+    let mut written = members.map_or(Ok(entry.steps.clone()), |members| subject::bound_steps(members, entry))?;
+    written.retain(|step| !step.action().is_some_and(|action| matches!(action.value, Action::HelmUninstalls)));
+    written.iter_mut().for_each(|step| step.checks = entry.checks_of(step));
+    if written.is_empty() {
+        return helm::uninstalls(ctx).await;
+    }
     let steps = Box::pin(placeholders::at_start(ctx, without_optional(ctx, entry, written))).await?;
-    let promise = store.map_or(entry.promise.as_str(), |store| store::promise(ctx.overlay_contract(), store, entry));
-    let mut checks = members.map(|members| StoreChecks::new(members, entry, promise));
+    let promise = store.map_or(entry.promise.as_str(), |store| subject::promise(ctx.overlay_contract(), store, entry));
     if steps.is_empty() {
         return Ok(());
     }
-    if let Some(checks) = &checks
-        && !checks.can_start_clients().await
+    // Clients might hang on a store whose replicas do not follow, and their error would hide the real cause.
+    if let Some(members) = members.filter(|_| expects_replicas(ctx, entry, store))
+        && !Question::new(members).is_replicating(promise).await
     {
         return Ok(());
     }
-    let Some(experiment) = Box::pin(start(ctx, entry)).await? else { return Ok(()) };
-    let is_healthy = match &mut checks {
-        Some(checks) => checks.check_preconditions(&experiment).await,
-        None => true,
-    };
-    let run = Run { experiment: &experiment, entry: &store::pinned_to(store, entry), promise, store: checks.as_mut() };
-    let recovery = if is_healthy { Box::pin(run.take_all(steps)).await } else { Ok(false) };
+    let Some(mut experiment) = Box::pin(start(ctx, entry)).await? else { return Ok(()) };
+    let facts = &mut experiment.recorder.facts;
+    facts.subject = store.map(|store| store.name.value.clone());
+    // A user's test has one promise for all of its results.
+    if store.is_some() || !entry.is_built_in {
+        facts.stores.iter_mut().for_each(|store| promise.clone_into(&mut store.promise));
+    }
+    let run = Run { experiment: &experiment, entry: &subject::pinned_to(store, entry), promise, store: members };
+    let take = async { Ok(preconditions::with_clients(&experiment, entry).await? && run.take_all(steps).await?) };
+    let recovery = experiment.recorder.beside(take.boxed()).await;
     let is_steady = matches!(recovery, Ok(true));
-    let histories = experiment.finish(recovery).await?;
-    checks.iter().for_each(|checks| checks.check_histories(&histories));
-    if is_steady { checks::after(ctx, entry).await } else { Ok(()) }
+    experiment.finish(recovery).await?;
+    if is_steady && entry.uninstalls() { helm::uninstalls(ctx).await } else { Ok(()) }
+}
+
+/// Whether the experiment has preconditions on a store with a primary and replicas.
+fn expects_replicas(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> bool {
+    let election = store.and_then(|store| replicated::election(ctx.overlay_contract(), store));
+    entry.checks_before().next().is_some()
+        && election.is_some_and(|election| election != replicated::Election::ByMembers)
 }
 
 /// Starts the clients, and reads the initial state that later checks need: the quorums, Secrets and ConfigMaps.
@@ -160,9 +174,10 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
         return Ok(None);
     };
     experiment.file.clone_from(&entry.file);
-    experiment.is_built_in = entry.is_built_in;
+    experiment.recorder.is_built_in = entry.is_built_in;
     if is_about_quorums(entry) {
-        experiment.quorums = Watcher::new(floor::find(ctx, &experiment.fleet).await?);
+        experiment.floors = floor::find(ctx, &experiment.fleet).await?;
+        experiment.recorder.facts.quorums = experiment.floors.iter().map(Floor::recorded).collect();
     }
     if entry.faults().any(|fault| matches!(fault, Fault::Reapply | Fault::Upgrade)) {
         experiment.configuration = Some(Configuration::read(ctx).await?);
@@ -172,7 +187,8 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
 
 fn is_about_quorums(entry: &Schedule) -> bool {
     let mut placeholders = entry.steps.iter().filter_map(Step::placeholder);
-    entry.has(ExperimentCheck::QuorumKept)
+    let mut checks = entry.checks.iter().chain(entry.steps.iter().flat_map(|step| &step.checks));
+    checks.any(|check| check.definition().reads.contains(&Source::Quorums))
         || entry.faults().any(|fault| matches!(fault, Fault::ExhaustPdbs))
         || placeholders
             .any(|placeholder| matches!(placeholder, Placeholder::EachQuorumNode | Placeholder::MemberAndNode))
@@ -193,7 +209,11 @@ fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -
 /// target a store's member: if the cluster lacks a capability for such a step, only that step is skipped.
 fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
-    let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);
+    let is_on_member = |step: &Step| {
+        let is_on_store =
+            matches!(&step.faults[..], [only] if only.fault.pods().is_some() && only.fault.workloads() == [STORE]);
+        (is_on_store && !step.checks.is_empty()) || step.placeholder() == Some(Placeholder::MemberAndNode)
+    };
     let essential = entry.steps.iter().enumerate().filter(|(index, step)| *index == 0 || !is_on_member(step));
     let of_faults = essential.flat_map(|(_, step)| &step.faults).filter_map(|timed| timed.fault.needs());
     let mut needs = of_faults.chain(entry.needs.cluster.iter().copied());
@@ -229,7 +249,12 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
 /// One client for each server of a stream store, so that the two sides of a network partition can be observed
 /// separately.
 fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Vec<Client<'a>> {
-    let is_partition = |step: &Step| store::has_checks(step) && step.loss().is_some_and(Loss::is_partition);
-    let is_needed = entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition);
+    let is_partition = |step: &Step| {
+        let mut effects = step.faults.iter().map(|timed| timed.fault.shape().effect);
+        !entry.checks_of(step).is_empty()
+            && effects.any(|effect| matches!(effect, Effect::CutFromPeers | Effect::CutFromClients))
+    };
+    let may_have_streams = entry.for_each.is_none() || entry.features().contains(&Feature::Streams);
+    let is_needed = may_have_streams && entry.steps.iter().any(is_partition);
     if is_needed { Client::pinned(ctx.overlay_contract()) } else { vec![] }
 }

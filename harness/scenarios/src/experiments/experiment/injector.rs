@@ -1,28 +1,30 @@
-//! Injects and heals the faults of one step when its timeline says so, and remembers which pods they hit.
+//! Injects and heals the faults of one step when its timeline says so, and records them.
 
 use super::actions::lacking;
-use super::moments::Times;
-use super::roles::{self, VictimSearch};
 use super::running::RunningExperiment;
-use super::step_settings::StepSettings;
+use super::selection::Selection;
+use super::stage::Stage;
+use super::{roles, settling, situations};
 use crate::clients::now_us;
 use crate::experiments::drain::member_down::await_absence;
-use crate::experiments::fault::victims::{self, Victim};
-use crate::experiments::fault::{Injection, ResolvedTargets, Site, Work, files};
+use crate::experiments::fault::{Injection, ResolvedTargets, Site, Work, files, victims};
 use crate::experiments::schedule::timeline::Injector;
-use crate::experiments::schedule::{Condition, Fault, Step, Target, Targets};
+use crate::experiments::schedule::{CallsAre, Condition, Fault, Step, without_namespace};
 use async_trait::async_trait;
 use futures::future::join_all;
+use gauntlet_checks::experiment::recording::{Call, InjectedFault};
+use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ready, running};
 use gauntlet_engine::experiment::Ongoing;
+use gauntlet_faults::rollout_history;
 use gauntlet_findings::{Error, findings};
 use gauntlet_model::proposal::flow;
 use gauntlet_recording::{Check, Subject};
 use kube::ResourceExt;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 findings! {
     ConditionNotMet { message: String } = "condition-not-met"
@@ -35,8 +37,9 @@ type Parts = Vec<Ongoing<Box<dyn gauntlet_faults::Fault>>>;
 pub(super) struct LiveInjector<'a> {
     experiment: &'a RunningExperiment<'a>,
     step: &'a Step,
-    number: usize,
-    settings: &'a StepSettings,
+    selection: &'a Selection<'a>,
+    stage: Stage<'a>,
+    terms: &'a Terms,
     /// The step's check of the steady state.
     check: Check,
     /// The primaries at the start of the step, for the workloads in which a fault waits for a new primary.
@@ -48,27 +51,25 @@ pub(super) struct LiveInjector<'a> {
 
 #[derive(Default)]
 struct State {
-    resolved: BTreeMap<usize, ResolvedTargets>,
     work: BTreeMap<usize, Work>,
-    healed: BTreeSet<usize>,
+    rolled_back: BTreeMap<usize, Vec<(String, String)>>,
     /// The indexes of the drain faults that a PDB has blocked, or that have finished.
     stalled: BTreeSet<usize>,
     has_failed: bool,
     /// Why a fault has found no target.
     target_error: Option<Error>,
-    /// When each injection began, by the index of the fault.
-    injected_us: BTreeMap<usize, u64>,
-    first_healed_us: Option<u64>,
+    /// The index of each injected fault in the recording, by its index in the step.
+    recorded: BTreeMap<usize, usize>,
 }
 
 impl<'a> LiveInjector<'a> {
     pub async fn new(
-        experiment: &'a RunningExperiment<'a>,
-        step: &'a Step,
-        number: usize,
-        settings: &'a StepSettings,
+        selection: &'a Selection<'a>,
+        stage: Stage<'a>,
+        terms: &'a Terms,
         check: Check,
     ) -> Result<Self, Error> {
+        let Selection { experiment, step, .. } = *selection;
         let conditions: Vec<&Condition> = step.faults.iter().flat_map(|timed| timed.conditions()).collect();
         let mut primaries = BTreeMap::new();
         for condition in conditions {
@@ -77,20 +78,13 @@ impl<'a> LiveInjector<'a> {
             primaries.insert(name.as_str(), found.map_err(Error::harness)?);
         }
         let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
-        Ok(Self { experiment, step, number, settings, check, primaries, parts, state: Mutex::default() })
-    }
-
-    /// The times of the step, with only the first injection and the first healing filled in.
-    pub fn times(&self) -> Times {
-        let state = self.state();
-        let [injected_us, first_healed_us] =
-            [state.injected_us.values().min().copied(), state.first_healed_us].map(|at| at.unwrap_or_else(now_us));
-        Times { injected_us, first_healed_us, ..Times::default() }
+        Ok(Self { experiment, step, selection, stage, terms, check, primaries, parts, state: Mutex::default() })
     }
 
     /// When each injection began, by the index of the fault.
     pub fn injections_us(&self) -> BTreeMap<usize, u64> {
-        self.state().injected_us.clone()
+        let injected: Vec<usize> = self.state().recorded.keys().copied().collect();
+        injected.into_iter().filter_map(|index| Some((index, self.record(index, |fault| fault.injected_us)?))).collect()
     }
 
     /// The error of a fault that found no target after an earlier fault of the step had been injected.
@@ -104,89 +98,13 @@ impl<'a> LiveInjector<'a> {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
-    async fn resolve(&self, index: usize) -> Result<ResolvedTargets, Error> {
-        let fault = &self.step.faults[index].fault;
-        if matches!(fault, Fault::Calls(_)) {
-            // Wait for a pod of both the caller and the callee. Proving that this fault is in effect needs a pod at
-            // each end of the connection.
-            for name in fault.workloads() {
-                self.find(index, &Target::One(name.to_owned()).into(), &[]).await?;
-            }
-        }
-        let victims = match (fault.pods(), self.settings.victims.get(&index)) {
-            (None, _) => vec![],
-            (Some(_), Some(names)) => self.named(fault, names)?,
-            (Some(targets), None) => self.find(index, targets, &[]).await?,
-        };
-        let other_side = if let Fault::Partition(partition) = fault {
-            self.find(index, &partition.from, &victims).await?
-        } else {
-            vec![]
-        };
-        ResolvedTargets::new(self.experiment.ctx, fault, victims, other_side)
-    }
-
-    /// Finds the pods with these names. Searches the fault's workloads, and the other workloads of their stores.
-    fn named(&self, fault: &Fault, names: &[String]) -> Result<Vec<Victim>, Error> {
-        let ctx = self.experiment.ctx;
-        let mut workloads = Vec::new();
-        for name in fault.workloads() {
-            workloads.extend(victims::members(ctx, &victims::workload(ctx, name)?));
-        }
-        workloads.sort();
-        workloads.dedup();
-        let mut found: Vec<Victim> = workloads.iter().flat_map(|workload| victims::pods(ctx, workload)).collect();
-        found.retain(|victim| names.contains(&victim.pod.name_any()));
-        if found.len() < names.len() {
-            return Err(Error::harness(format!("one of {} was gone before its fault", names.join(", "))));
-        }
-        Ok(found)
-    }
-
-    /// Finds the pods for each target. This may have to wait, because an earlier fault may have taken down the only
-    /// matching pod.
-    async fn find(&self, index: usize, targets: &Targets, taken: &[Victim]) -> Result<Vec<Victim>, Error> {
-        let ctx = self.experiment.ctx;
-        let mut found: Vec<Victim> = Vec::new();
-        for target in &targets.0 {
-            let written = flow(&json!(target));
-            let earlier = if let Target::SamePod(id) = target { self.step.position(id) } else { None };
-            let earlier = earlier.and_then(|other| Some(self.state().resolved.get(&other)?.victims.clone()));
-            let is_free = |victim: &Victim| {
-                self.can_hit(index, victim)
-                    && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
-            };
-            let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
-            let search = VictimSearch {
-                experiment: self.experiment,
-                seed,
-                earlier: earlier.unwrap_or_default(),
-                is_free: &is_free,
-            };
-            let within = ctx.overlay_contract().contract.steady_state.within.0;
-            let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
-            found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
-        }
-        Ok(found)
-    }
-
-    /// Whether the fault can hit this pod. No conflicting fault may be active on the pod or its node. A crash or a
-    /// pause needs a running container, and a fault on nodes needs a node that Gauntlet may disturb.
-    fn can_hit(&self, index: usize, victim: &Victim) -> bool {
-        let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
-        let this_fault = &self.step.faults[index].fault;
-        let state = self.state();
-        let is_taken =
-            state.resolved.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, resolved)| {
-                let fault = &self.step.faults[*other].fault;
-                let is_hit = resolved.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
-                (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(this_fault) && is_hit)
-            });
-        let has_process = victim.is_running() || !this_fault.suspends();
-        !is_taken && has_process && (this_fault.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
+    /// Reads or changes the record of a fault; `None` unless the fault was injected.
+    fn record<T>(&self, index: usize, change: impl FnOnce(&mut InjectedFault) -> T) -> Option<T> {
+        let recorded = *self.state().recorded.get(&index)?;
+        Some(self.experiment.recorder.write(|recording| change(&mut recording.faults[recorded])))
     }
 
     fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
@@ -199,16 +117,15 @@ impl<'a> LiveInjector<'a> {
     async fn await_restart(&self, fault: Option<usize>) {
         let Some(index) = fault else { return };
         let ctx = self.experiment.ctx;
-        let victims = self.state().resolved.get(&index).map(|resolved| resolved.victims.clone()).unwrap_or_default();
+        let victims = self.selection.victims(index);
         let have_started = async || {
             let snapshot = ctx.view().snapshot();
             let hit = snapshot.pods.iter().filter(|pod| victims.iter().any(|victim| victim.pod.uid() == pod.uid()));
             let all_run = hit.flat_map(|pod| running::statuses(pod)).all(ready::is_running);
-            if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
+            if all_run && self.selection.is_released(index) { Ok(()) } else { Err("a container is down") }
         };
         // Ignore a timeout: the drain will show the consequences of a container that does not start.
-        let _ =
-            ctx.poll_until("the crashed containers to run again", self.settings.recovers_within, have_started).await;
+        let _ = ctx.poll_until("the crashed containers to run again", self.terms.recovers_within, have_started).await;
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
@@ -218,8 +135,7 @@ impl<'a> LiveInjector<'a> {
             return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
         }
         if let Some(other) = other {
-            let victims =
-                self.state().resolved.get(&other).map(|resolved| resolved.victims.clone()).unwrap_or_default();
+            let victims = self.selection.victims(other);
             return await_absence(ctx, &victims.into_iter().map(|victim| victim.pod).collect::<Vec<_>>()).await;
         }
         let Some(name) = condition.workload() else { return Ok(()) };
@@ -235,27 +151,33 @@ impl<'a> LiveInjector<'a> {
 #[async_trait]
 impl Injector for LiveInjector<'_> {
     async fn resolve_targets(&self, index: usize) -> Result<bool, Error> {
-        let resolved = self.resolve(index).await;
+        let resolved = self.selection.resolve(index).await;
         let mut state = self.state();
         match resolved {
-            Ok(resolved) => state.resolved.extend([(index, resolved)]),
+            Ok(_) => return Ok(true),
             // The target's pods may be missing because the system has not recovered from an earlier fault. Keep the
             // error until the recovery has been checked.
-            Err(error) if !state.injected_us.is_empty() => state.target_error = Some(error),
+            Err(error) if !state.recorded.is_empty() => state.target_error = Some(error),
             Err(error) => return Err(error),
         }
-        Ok(state.resolved.contains_key(&index))
+        Ok(false)
     }
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
         let ctx = self.experiment.ctx;
-        let resolved =
-            self.state().resolved.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
+        let resolved = self.selection.resolve(index).await?;
+        let fault = &self.step.faults[index].fault;
         let site = Site { ctx, fleet: &self.experiment.fleet, resolved: &resolved };
-        let Injection { parts, work } = self.step.faults[index].fault.prepare(site).await?;
+        let Injection { parts, work, rolled_back } = fault.prepare(site).await?;
+        self.state().rolled_back.insert(index, rolled_back);
         self.state().work.extend(work.map(|work| (index, work)));
         ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
-        self.state().injected_us.insert(index, now_us());
+        self.experiment.recorder.sample_cluster();
+        let recorded = self.experiment.recorder.write(|recording| {
+            recording.faults.push(injected(fault, &resolved));
+            recording.faults.len() - 1
+        });
+        self.state().recorded.insert(index, recorded);
         for part in parts {
             let ongoing = ctx.inject(part, self.experiment.control.clone()).await?;
             self.parts[index].lock().await.push(ongoing);
@@ -267,7 +189,12 @@ impl Injector for LiveInjector<'_> {
         let mut parts = self.parts[index].lock().await;
         let proofs: Vec<_> = parts.iter_mut().map(|part| self.experiment.ctx.prove_effect(part)).collect();
         join_all(proofs).await;
-        parts.iter().all(Ongoing::took_effect)
+        self.record(index, |fault| fault.effective_us = now_us());
+        let took_effect = parts.iter().all(Ongoing::took_effect);
+        if !took_effect {
+            self.state().rolled_back.remove(&index);
+        }
+        took_effect
     }
 
     async fn complete(&self, index: usize) -> Result<bool, Error> {
@@ -280,20 +207,26 @@ impl Injector for LiveInjector<'_> {
             .flat_map(|timed| timed.conditions())
             .any(|awaited| Some(awaited) == stalled_condition.as_ref())
         {
-            work.until_refused(self.experiment, self.settings).await?;
+            work.until_refused(self.experiment, self.terms).await?;
             self.state().stalled.insert(index);
             let fault_ended_by_stall =
                 self.step.faults.iter().position(|timed| timed.timing.until == stalled_condition);
             self.await_restart(fault_ended_by_stall).await;
         }
-        work.complete(self.experiment, self.settings, &self.check).await
+        work.complete(self.stage, self.terms, &self.check).await
     }
 
     async fn heal(&self, index: usize) -> Result<(), Error> {
+        let rolled_back = self.state().rolled_back.remove(&index);
+        for (namespace, name) in rolled_back.into_iter().flatten() {
+            let obstacle = rollout_history::roll_back(self.experiment.ctx.access(), &namespace, &name).await?;
+            self.stage.observe(|observed| observed.rollbacks.push((name, obstacle)));
+        }
+        self.record(index, |fault| fault.healing_us = Some(now_us()));
         for part in self.parts[index].lock().await.iter_mut() {
             self.experiment.ctx.heal(part).await?;
         }
-        self.state().healed.insert(index);
+        self.selection.release(index);
         Ok(())
     }
 
@@ -303,10 +236,21 @@ impl Injector for LiveInjector<'_> {
             proofs.push(async move {
                 let proof = self.experiment.ctx.prove_healing(part).await;
                 files::record_kept_damage(self.experiment.ctx, &proof);
-                self.state().first_healed_us.get_or_insert_with(now_us);
+                self.record(index, |fault| *fault.healed_us.get_or_insert_with(now_us));
             });
         }
         join_all(proofs).await;
+    }
+
+    async fn settle(&self, index: usize) -> Result<(), Error> {
+        let Some(fault) = self.record(index, |fault| fault.clone()) else { return Ok(()) };
+        let settled = settling::of_fault(self.stage, &fault);
+        let Some(at_most) = self.step.faults[index].timing.at_most else { return settled.await };
+        tokio::time::timeout(at_most.0, settled).await.unwrap_or_else(|_| {
+            let message = format!("the deployment had not settled after {at_most}");
+            self.experiment.ctx.remark(ConditionNotMet { message });
+            Ok(())
+        })
     }
 
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool {
@@ -333,5 +277,42 @@ impl Injector for LiveInjector<'_> {
         // After a timeout of `unready`, the next fault begins anyway. The remark says that the cluster had not noticed
         // the earlier fault.
         matches!(condition, Condition::Unready(_))
+    }
+}
+
+/// The record of a fault that is injected now.
+fn injected(fault: &Fault, resolved: &ResolvedTargets) -> InjectedFault {
+    let shape = fault.shape();
+    let call = match fault {
+        Fault::Calls(calls) => situations::of_calls(&[calls]).map(|situation| Call {
+            caller: without_namespace(&calls.from).to_owned(),
+            callee: without_namespace(&calls.to).to_owned(),
+            situation,
+            is_unanswered: matches!(calls.are, CallsAre::Unanswered),
+        }),
+        _ => None,
+    };
+    let targets = if let Fault::RenewCertificate(secret) = fault { vec![secret.as_str()] } else { fault.workloads() };
+    let named = fault.workloads().into_iter().map(without_namespace);
+    let mut workloads: Vec<String> = named.map(str::to_owned).collect();
+    for victim in &resolved.victims {
+        if !workloads.contains(&victim.workload.name) {
+            workloads.push(victim.workload.name.clone());
+        }
+    }
+    let injected_us = now_us();
+    InjectedFault {
+        effect: shape.effect,
+        lasts: fault.lasts(),
+        hits_majority: shape.hits_majority,
+        victims: resolved.victims.iter().filter_map(|victim| victim.pod.uid()).collect(),
+        nodes: resolved.nodes.clone(),
+        workloads,
+        targets: targets.into_iter().map(str::to_owned).collect(),
+        call,
+        injected_us,
+        effective_us: injected_us,
+        healing_us: None,
+        healed_us: None,
     }
 }

@@ -4,32 +4,33 @@
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
 //! - `running`: the state that an experiment's steps share, such as the clients
 //! - [`placeholders`]: expands a step with a placeholder, such as `$all`, into *turns*: copies with real names
-//! - `turn`: runs one step, from its first fault to the recovery; `step_settings`: how a step is worded and judged
+//! - `turn`: runs one step, from its first fault to the recovery; `stage`: that step while it runs
+//! - `subject`: the store of `forEach`; `preconditions`: what comes `before`; `situations`: how results describe a step
+//! - `selection`, `roles`: choose the victims; `injector`: acts on the cluster for the timeline
+//! - `work`: the work that follows the injection of some faults; `settling`: the default end of a fault
 //! - `actions`: what a test does and checks; `reversals`: reverts the changes that actions have made
-//! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: the checks of stores and of lost nodes
-//! - `moments`: synchronizes checks with a step; `unjudged`: notes the checks that had nothing to judge
-//! - `injector`: acts on the cluster for the timeline
-//! - `roles`: finds the pods with a role, such as `primary`
-//! - `work`: the work that follows the injection of some faults, such as the evictions of a drain
+//! - `samplers`, `facts`: what the checks read
 
 mod actions;
-pub mod checks;
+mod facts;
 pub mod file;
 mod injector;
-mod moments;
-pub mod nodes;
 pub mod placeholders;
+mod preconditions;
 mod reversals;
 mod roles;
 mod run;
 mod running;
-mod step_settings;
-mod store;
+mod samplers;
+mod selection;
+mod settling;
+mod situations;
+mod stage;
+mod subject;
 mod turn;
-mod unjudged;
 mod work;
 
 pub use run::save;
 pub use running::RunningExperiment;
-pub use step_settings::StepSettings;
+pub use selection::Selection;
 pub use turn::{Ending, Turn};

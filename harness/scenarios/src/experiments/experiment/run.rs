@@ -1,17 +1,17 @@
 //! Runs the steps of an experiment in order. The experiment ends early if the system does not recover from a step, if
 //! the effect of a fault is not proven, or if an action fails.
 
-use super::moments::{Announcer, Moment};
-use super::nodes::{self, NodeChecks};
 use super::placeholders::{self, Pending};
 use super::running::RunningExperiment;
-use super::step_settings::{self, DRAINED, StepSettings};
-use super::store::{self, StoreChecks};
+use super::samplers::{self, Moment};
+use super::selection::Selection;
+use super::stage::Stage;
 use super::turn::Turn;
-use super::{actions, checks};
+use super::{actions, situations, subject};
 use crate::clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
-use crate::experiments::schedule::{self, Action, ExperimentCheck, Fault, Impact, Schedule, Step};
+use crate::experiments::schedule::{self, Action, Fault, Impact, Limits, Schedule, Step, Target};
 use futures::FutureExt;
+use gauntlet_checks::experiment::terms::{DRAINED, StatedLimits, Terms};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::test_changes::TestChanges;
@@ -23,21 +23,25 @@ use gauntlet_model::Situation;
 use gauntlet_recording::Check;
 use gauntlet_recording::event::Phase;
 use gauntlet_recording::redact::REDACTED;
+use gauntlet_stores::driver::Members;
+use gauntlet_stores::driver::replicated::Question;
+use kube::ResourceExt;
 use std::collections::VecDeque;
+use tokio::sync::watch;
 
 findings! {
     StepsLeftOut { after: String } = "steps-left-out"
         => format!("not tested: the remaining steps, since a step failed or the system did not recover {after}");
 }
 
-pub(super) struct Run<'a, 's> {
+pub(super) struct Run<'a> {
     pub experiment: &'a RunningExperiment<'a>,
     /// The experiment as written in its file, restricted to the current subject, such as one store.
     pub entry: &'a Schedule,
     /// The id of the promise that the system recovers.
     pub promise: &'a str,
-    /// The checks of the experiment's store; `None` without `forEach`.
-    pub store: Option<&'a mut StoreChecks<'s>>,
+    /// The store of `forEach`.
+    pub store: Option<Members<'a>>,
 }
 
 /// What follows a turn: the next step, another attempt of the same step, or the end of the experiment.
@@ -47,42 +51,48 @@ enum Next {
     End { is_steady: bool },
 }
 
-impl Run<'_, '_> {
+impl Run<'_> {
     /// Returns whether the system has recovered from the last step that was taken.
     ///
     /// # Errors
     /// An error occurred while running the clients or the faults. The engine heals any faults that are still in place.
-    pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
-        let Self { experiment, entry, .. } = self;
+    pub async fn take_all(&self, steps: Vec<Pending>) -> Result<bool, Error> {
+        let Self { experiment, entry, .. } = *self;
+        let recorder = &experiment.recorder;
         learn_requests(experiment.ctx, entry);
-        let announcer = Announcer::default();
-        let hit_workloads =
-            steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
-        let mut hit_workloads: Vec<&str> = hit_workloads.map(schedule::without_namespace).collect();
-        if entry.faults().any(|fault| matches!(fault, Fault::Upgrade)) {
-            hit_workloads.extend(experiment.ctx.workloads.iter().map(|workload| workload.name.as_str()));
-        }
-        let follow = |check| announcer.add(|moments| checks::of_experiment(check, experiment, &hit_workloads, moments));
-        let running = entry.checks.iter().map(|check| follow(check.value)).collect();
+        let interval = recorder.begin(Terms::new(self.promise, BETWEEN_FAULTS, self.steady_within()));
+        let stage = Stage { experiment, interval };
+        let sources = entry.checks_over_all().flat_map(|check| check.definition().reads).copied().collect();
+        let moments = watch::Sender::default();
         let take = async {
-            announcer.announce(Moment::Before).await?;
-            let is_steady = self.take_and_revert(steps.iter().cloned().collect()).boxed().await?;
-            announcer.announce(Moment::Recovered).await.map(|_| is_steady)
+            let is_steady = self.take_and_revert(stage, steps.iter().cloned().collect()).boxed().await?;
+            // Results about all steps are described as those of the first.
+            recorder.write(|recording| {
+                if let [all, first, ..] = &mut recording.intervals[interval..] {
+                    all.terms.situation = first.terms.situation.clone();
+                }
+            });
+            recorder.healed(interval);
+            recorder.recovered(interval, is_steady);
+            recorder.pose(interval, entry.checks_over_all());
+            moments.send_replace(Moment::Recovered);
+            recorder.decide(interval).await.map(|_| is_steady)
         };
-        announcer.beside(running, take.boxed()).await
+        let all: Vec<&Step> = steps.iter().map(|pending| &pending.step).collect();
+        samplers::beside(stage, &sources, &all, &moments, take.boxed()).await
     }
 
     /// Runs the steps, and then reverts their changes. Changes are reverted even after a failure, since the file's next
     /// experiment uses the same deployment.
-    async fn take_and_revert(&mut self, steps: VecDeque<Pending>) -> Result<bool, Error> {
+    async fn take_and_revert(&self, stage: Stage<'_>, steps: VecDeque<Pending>) -> Result<bool, Error> {
         let RunningExperiment { ctx, fleet, control, reversals, .. } = self.experiment;
         if !self.entry.may_change() {
-            return self.take_in_order(steps).await;
+            return self.take_in_order(stage, steps).await;
         }
         let earlier_results = ctx.results().len();
         fleet.enter(BETWEEN_FAULTS, vec![]);
         let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
-        self.take_in_order(steps).await?;
+        self.take_in_order(stage, steps).await?;
         if self.entry.impact == Impact::ZeroDowntime || !self.entry.services.is_empty() {
             // The clients' limits also apply to the aftermath of the last step, such as a rollout that it started, so
             // wait for the steady state.
@@ -108,7 +118,7 @@ impl Run<'_, '_> {
     /// Begins a period in which clients have the limits for steps without faults.
     fn enter_steps(&self) {
         let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
-        self.experiment.fleet.enter(situation, step_settings::stated(&self.entry.services, self.promise));
+        self.experiment.fleet.enter(situation, stated(&self.entry.services, self.promise));
     }
 
     fn steady_state(&self) -> Check {
@@ -121,29 +131,29 @@ impl Run<'_, '_> {
     }
 
     /// Takes a step without faults. Returns whether it has passed.
-    async fn act(&self, action: &Located<Action>) -> Result<bool, Error> {
+    async fn act(&self, stage: Stage<'_>, action: &Located<Action>) -> Result<bool, Error> {
         let experiment = self.experiment;
         save(experiment.ctx, self.entry)?;
         experiment.ctx.phase(Phase::Observe);
         self.enter_steps();
         let mut steady = self.steady_state();
-        if !experiment.is_built_in && matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
+        if !experiment.recorder.is_built_in && matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
             let place = format!("in the step at {}:{}", experiment.file, action.line);
             steady = steady.when(Situation::described("waiting-step", place.clone(), place));
         }
-        let has_passed = actions::take(experiment, action, &steady, self.steady_within()).await?;
+        let has_passed = actions::take(stage, action, &steady, self.steady_within()).await?;
         if has_passed && matches!(action.value, Action::AwaitSteady) {
             return Ok(actions::remark_if_failed(experiment, action, experiment.fleet.has_recovered().await?));
         }
         Ok(has_passed)
     }
 
-    async fn take_in_order(&mut self, mut queue: VecDeque<Pending>) -> Result<bool, Error> {
+    async fn take_in_order(&self, stage: Stage<'_>, mut queue: VecDeque<Pending>) -> Result<bool, Error> {
         let mut number = 0;
         let mut has_acted = false;
         while let Some(pending) = queue.pop_front() {
             if let Some(action) = pending.step.action() {
-                if !self.act(action).boxed().await? {
+                if !self.act(stage, action).boxed().await? {
                     // A failed action does not mean that the clients were affected, so the system still counts as
                     // steady.
                     return Ok(true);
@@ -168,40 +178,40 @@ impl Run<'_, '_> {
     }
 
     /// Runs one turn. Returns `None`, with a remark that says why, if the step cannot run on this cluster.
-    async fn take(&mut self, pending: &Pending, number: usize, has_more: bool) -> Result<Option<Next>, Error> {
+    async fn take(&self, pending: &Pending, number: usize, has_more: bool) -> Result<Option<Next>, Error> {
         let experiment = self.experiment;
         let step = &pending.step;
-        let nodes = NodeChecks::new(experiment.ctx, self.promise, step).await?;
-        let mut settings = self.settings(pending, nodes.as_ref());
-        let mut store = self.store.as_deref_mut().filter(|_| store::has_checks(step));
-        if let Some(store) = &mut store
-            && !store.resolve_targets(experiment, (number, step), &mut settings).await?
-        {
-            return Ok(None);
+        let selection = Selection::new(experiment, step, number);
+        let mut situation = None;
+        if let Some((members, fault)) = self.fault_on_store(step) {
+            if let Some(why) = subject::obstacle(Question::new(members).through(&experiment.fleet), fault).await {
+                if number == 0 {
+                    experiment.ctx.cannot_run(self.promise, why)
+                } else {
+                    experiment.ctx.remark(why)
+                }
+                return Ok(None);
+            }
+            let victim = selection.resolve(0).await?.victims.first().map(|victim| victim.pod.name_any());
+            situation = situations::of_member(fault, victim.unwrap_or_default());
         }
         save(experiment.ctx, self.entry)?;
-        let turn = Turn { experiment, step, number, attempt: pending.attempt, settings };
-        let announcer = Announcer::default();
-        let mut running: Vec<_> = step
-            .checks
-            .iter()
-            .map(|check| announcer.add(|moments| checks::of_step(check.value, &turn, moments)))
-            .collect();
-        running.extend(store.map(|store| announcer.add(|moments| store.follow(experiment, moments).boxed())));
-        running.extend(nodes.map(|nodes| announcer.add(|moments| nodes.follow(experiment, moments).boxed())));
-        let ending = announcer.beside(running, turn.take_with(&announcer).boxed()).await?;
-        Ok(Some(match ending {
+        let recovers_from = drained_node(step).map(Situation::NodeDrained);
+        let situation = situation.unwrap_or_else(|| self.situation(pending));
+        let terms = self.terms(step, situation);
+        let turn = Turn { selection, attempt: pending.attempt, terms, recovers_from, may_skip_faults: false };
+        Ok(Some(match turn.take().boxed().await? {
             None => Next::End { is_steady: false },
             Some(ending) if !ending.is_healthy_again => {
                 // If this failure is listed as expected, the run can still pass. Tell the user that the remaining steps
                 // were not run.
                 if has_more {
-                    experiment.ctx.remark(StepsLeftOut { after: turn.settings.situation.after() });
+                    experiment.ctx.remark(StepsLeftOut { after: turn.terms.situation.after() });
                 }
                 Next::End { is_steady: false }
             }
             Some(_)
-                if experiment.quorums.lost_quorum().is_some()
+                if experiment.recorder.lost_quorum().is_some()
                     && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) =>
             {
                 experiment
@@ -209,7 +219,7 @@ impl Run<'_, '_> {
                     .note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
                 Next::End { is_steady: true }
             }
-            Some(_) if announcer.is_undecided() && !turn.is_last_attempt() => Next::Attempt,
+            Some(ending) if ending.asks_again => Next::Attempt,
             Some(_) => Next::Step,
         }))
     }
@@ -220,35 +230,54 @@ impl Run<'_, '_> {
         if rolls_back && self.promise == UPGRADES.id { ROLLS_BACK.id } else { self.promise }
     }
 
-    fn settings(&self, pending: &Pending, nodes: Option<&NodeChecks<'_>>) -> StepSettings {
-        let ctx = self.experiment.ctx;
-        let step = &pending.step;
-        let drained = drained_node(step).map(Situation::NodeDrained);
-        let numbered = || {
+    /// The step's only fault, if the step has checks and that fault is on the pods of the store of `forEach`.
+    fn fault_on_store<'s>(&self, step: &'s Step) -> Option<(Members<'_>, &'s Fault)> {
+        let members = self.store.filter(|_| !step.checks.is_empty())?;
+        let [only] = &step.faults[..] else { return None };
+        let is_member = |target: &Target| match target {
+            Target::Pod(pod) => members.names().iter().any(|name| name == schedule::without_namespace(pod)),
+            _ => target.workload().is_some_and(|name| members.store.runs_in(schedule::without_namespace(name))),
+        };
+        only.fault.pods()?.0.iter().all(is_member).then_some((members, &only.fault))
+    }
+
+    fn situation(&self, pending: &Pending) -> Situation {
+        if drained_node(&pending.step).is_some() {
+            return DRAINED;
+        }
+        situations::of_step(self.experiment.ctx, &pending.step, pending.placeholder.as_ref()).unwrap_or_else(|| {
             let place = format!("step {} of the experiment {}", pending.index + 1, self.entry.name.value);
             Situation::described("experiment-step", format!("during {place}"), format!("after {place}"))
-        };
-        let situation = match nodes {
-            Some(nodes) => nodes.situation.clone(),
-            None if drained.is_some() => DRAINED,
-            None => step_settings::situation(step, pending.placeholder.as_ref()).unwrap_or_else(numbered),
-        };
-        let promise = self.promise_of(step);
-        let mut settings = StepSettings::new(ctx.overlay_contract(), step, promise, situation);
-        settings.recovers_from = drained;
-        settings.limits.extend(checks::limits(ctx, step, self.promise));
-        let objective = checks::drains::objective(ctx.overlay_contract());
-        if let Some(objective) = objective.filter(|_| self.entry.has(ExperimentCheck::DrainObjective)) {
-            settings.keep_to(objective);
-        }
-        settings
+        })
     }
+
+    fn terms(&self, step: &Step, situation: Situation) -> Terms {
+        let promise = self.promise_of(step);
+        let mut terms = Terms::new(promise, situation, self.steady_within());
+        terms.recovers_within = step.recovers_within.map_or(terms.recovers_within, |within| within.0);
+        terms.limits = stated(&step.services, promise);
+        for check in step.checks.iter().map(|check| check.value).chain(self.entry.checks_over_all()) {
+            (check.definition().terms)(&self.experiment.recorder.facts, &mut terms);
+        }
+        terms
+    }
+}
+
+/// Converts the limits in an experiment file to the judge's form.
+fn stated(services: &[Limits], promise: &str) -> Vec<StatedLimits> {
+    let stated = |limits: &Limits| StatedLimits {
+        subject: limits.name.value.clone(),
+        promise: promise.to_owned(),
+        unavailable_at_most: limits.unavailable_at_most.map(|limit| limit.0),
+        errors_at_most: limits.errors_at_most,
+    };
+    services.iter().map(stated).collect()
 }
 
 /// The node's name, if the step does nothing but drain one named node.
 fn drained_node(step: &Step) -> Option<String> {
     let is_drain = matches!(&step.faults[..], [only] if matches!(only.fault, Fault::DrainNodeOf(_)));
-    <[String; 1]>::try_from(nodes::named_in(step)).ok().filter(|_| is_drain).map(|[node]| node)
+    <[String; 1]>::try_from(situations::named_nodes(step)).ok().filter(|_| is_drain).map(|[node]| node)
 }
 
 /// Keeps the credentials of an experiment's requests out of the reports.

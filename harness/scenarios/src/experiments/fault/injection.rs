@@ -5,12 +5,14 @@
 pub struct Injection {
     pub parts: Vec<Box<dyn gauntlet_faults::Fault>>,
     pub work: Option<Work>,
+    /// The namespace and the name of each Deployment whose rollout is undone before the parts are healed.
+    pub rolled_back: Vec<(String, String)>,
 }
 
 impl Injection {
     pub(super) fn of<F: gauntlet_faults::Fault + 'static>(parts: impl IntoIterator<Item = F>) -> Self {
         let parts = parts.into_iter().map(|part| Box::new(part) as Box<dyn gauntlet_faults::Fault>);
-        Self { parts: parts.collect(), work: None }
+        Self { parts: parts.collect(), ..Self::default() }
     }
 
     pub(super) fn then(self, work: Work) -> Self {

@@ -31,6 +31,8 @@ pub use target::{Target, Targets};
 
 use crate::experiments::autoscaler::{load, measured, scale_down, thresholds};
 use crate::experiments::certificate;
+use gauntlet_checks::experiment::Shape;
+use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_faults::api_outage::ApiOutage;
 use gauntlet_faults::crash::CrashContainer;
 use gauntlet_faults::cron_job::StartCronJob;
@@ -54,19 +56,19 @@ faults! {
     |site, ctx, resolved|
 
     /// Kills the processes of these pods with SIGKILL, and then deletes the pods.
-    Kill(pods: Targets): ON_PODS.at_once()
+    Kill(pods: Targets): ON_PODS.has(Effect::Replaced).at_once()
         => Injection::of([KillPods::new(resolved.pods())]);
     /// Deletes these pods with their grace period.
-    Stop(pods: Targets): ON_PODS.at_once()
+    Stop(pods: Targets): ON_PODS.has(Effect::Replaced).at_once()
         => Injection::of([StopPods::new(resolved.pods())]);
     /// Kills the main container of these pods, and keeps it down.
-    Crash(pods: Targets): ON_PODS.needs(CrashContainer::NEEDS)
+    Crash(pods: Targets): ON_PODS.has(Effect::Down).needs(CrashContainer::NEEDS)
         => Injection::of(containers::crashed(site, None));
     /// Kills another container of some pods, and keeps it down.
     CrashSidecar(sidecar: Sidecar): ON_PODS.needs(CrashContainer::NEEDS)
         => Injection::of(containers::crashed(site, Some(&sidecar.container)));
     /// Pauses one process with SIGSTOP.
-    Pause(pause: Pause): ON_PODS.needs(PauseProcess::NEEDS)
+    Pause(pause: Pause): ON_PODS.has(Effect::Silent).needs(PauseProcess::NEEDS)
         => Injection::of(containers::paused(site, pause));
     /// Keeps threads busy in the cgroup of a container, so that its CPU limit throttles it.
     StressCpu(cpu: CpuStress): ON_PODS.needs(StressContainer::NEEDS)
@@ -81,76 +83,76 @@ faults! {
     DamageFiles(damage: DamagedFiles): ON_PODS.needs(MemberFilesDamaged::NEEDS)
         => Injection::of(files::damaged(ctx, damage, &resolved.victims)?);
     /// Fills the volumes of these workloads.
-    FillVolumesOf(workloads: Targets): ON_WORKLOADS.needs(VolumesFull::NEEDS)
+    FillVolumesOf(workloads: Targets): ON_WORKLOADS.has(Effect::VolumesFull).needs(VolumesFull::NEEDS)
         => Injection::of(volumes::filled(ctx, &resolved.workloads).await?);
     /// Powers off the nodes of these pods.
-    StopNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+    StopNodeOf(pods: Targets): ON_NODES.has(Effect::Down).needs(NodeOutage::NEEDS)
         => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Stop)]);
     /// Freezes the nodes of these pods.
-    FreezeNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+    FreezeNodeOf(pods: Targets): ON_NODES.has(Effect::Silent).needs(NodeOutage::NEEDS)
         => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Freeze)]);
     /// Takes the nodes of these pods off the network.
-    IsolateNodeOf(pods: Targets): ON_NODES.needs(NodeOutage::NEEDS)
+    IsolateNodeOf(pods: Targets): ON_NODES.has(Effect::Silent).needs(NodeOutage::NEEDS)
         => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Disconnect)]);
     /// Cordons the nodes of these pods, and checks that they can be drained.
-    DrainNodeOf(pods: Targets): ON_NODES.needs(Capability::DrainNodes)
+    DrainNodeOf(pods: Targets): ON_NODES.has(Effect::Evicted).needs(Capability::DrainNodes)
         => drains::drained(ctx, &resolved.nodes).await?;
     /// Evicts pods until each PDB refuses one more, and checks that they return.
-    ExhaustPdbs: OTHER.at_once().needs(Capability::DrainNodes)
+    ExhaustPdbs: OTHER.has(Effect::Evicted).at_once().needs(Capability::DrainNodes)
         => Injection::default().then(Work::Exhaustion);
     /// Drops all packets between some pods and others.
     Partition(sides: Partition): ON_PODS.needs(DisturbTraffic::NEEDS)
         => Injection::of([traffic::partition(ctx, sides, resolved)?]);
     /// Partitions these pods from the others of their workload and from what it calls, but not from its clients.
-    PartitionFromPeers(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+    PartitionFromPeers(pods: Targets): ON_PODS.has(Effect::CutFromPeers).needs(DisturbTraffic::NEEDS)
         => Injection::of([traffic::partition_from_peers(ctx, &resolved.victims).await?]);
     /// Partitions these pods from all pods but those of their workload.
-    PartitionFromClients(pods: Targets): ON_PODS.needs(DisturbTraffic::NEEDS)
+    PartitionFromClients(pods: Targets): ON_PODS.has(Effect::CutFromClients).needs(DisturbTraffic::NEEDS)
         => Injection::of([traffic::partition_from_clients(site)]);
     /// Disturbs the calls of one workload to another.
-    Calls(calls: Calls): OTHER.needs(calls.are.needs())
+    Calls(calls: Calls): OTHER.has(Effect::CallsDisturbed).needs(calls.are.needs())
         => Injection::of([traffic::disturbed(ctx, calls)?]);
     /// Names do not resolve.
     DnsOutage: OTHER.needs(DisturbTraffic::NEEDS)
         => Injection::of([dns::unresolved(ctx).await?]);
     /// The API server is down. Nothing but `wait` can happen meanwhile.
-    ApiOutage: OTHER.needs(ApiOutage::NEEDS)
+    ApiOutage: OTHER.has(Effect::ApiDown).needs(ApiOutage::NEEDS)
         => Injection::of([ApiOutage::new(vec![])]);
     /// The API server goes down right after these pods were killed, so that controllers have to catch up afterwards.
-    ApiOutageAfterKill(pods: Targets): ON_PODS.needs(ApiOutage::NEEDS)
+    ApiOutageAfterKill(pods: Targets): ON_PODS.has(Effect::ApiDown).needs(ApiOutage::NEEDS)
         => Injection::of([ApiOutage::new(resolved.pods())]);
     /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes the added pods.
-    CpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+    CpuLoad(workloads: Targets): ON_WORKLOADS.has(Effect::HighLoad).needs(LoadPods::NEEDS)
         => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(load::fault));
     /// Like `cpu-load`, with a usage that adds only a few pods. Healing scales down to the autoscaler's minimum.
-    ModerateCpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+    ModerateCpuLoad(workloads: Targets): ON_WORKLOADS.has(Effect::ModerateLoad).needs(LoadPods::NEEDS)
         => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(scale_down::fault));
     /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
-    LoadBelowTarget(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
+    LoadBelowTarget(workloads: Targets): ON_WORKLOADS.has(Effect::LowLoad).needs(LoadPods::NEEDS)
         => Injection::of(
             measured(ctx, &resolved.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa))
         );
     /// Replaces the certificate in this Secret. If Gauntlet did not issue it, an extra certificate is appended instead.
-    RenewCertificate(secret: String): OTHER.at_once()
+    RenewCertificate(secret: String): OTHER.has(Effect::Renewed).at_once()
         => Injection::of(certificate::secrets::renewed(ctx, secret).await?);
     /// Begins a rolling restart of these workloads.
-    Restart(workloads: Targets): ON_WORKLOADS.at_once()
+    Restart(workloads: Targets): ON_WORKLOADS.has(Effect::RolledOut).at_once()
         => Injection::of([RollingRestart::new(resolved.workloads.clone())]);
     /// Applies the deployed release again, and checks that it comes up.
-    Reapply: OTHER.at_once()
+    Reapply: OTHER.has(Effect::RolledOut).at_once()
         => Injection::of([releases::reapplied(ctx)]).then(Work::Release);
     /// Runs `helm rollback` to the revision before the last `reapply`, and checks that it comes up.
-    HelmRollback: OTHER.at_once()
+    HelmRollback: OTHER.has(Effect::RolledOut).at_once()
         => Injection::of([releases::rolled_back(ctx)?]).then(Work::Release);
     /// Rolls the release out over that of `--from`, and checks that it comes up.
-    Upgrade: OTHER.at_once()
+    Upgrade: OTHER.has(Effect::Upgraded).at_once()
         => Injection::of([releases::upgrade(ctx).await?]).then(Work::Upgrade);
-    /// Rolls out a release with a defect. Healing restores the Deployments.
-    BadRelease(release: BadRelease): ON_WORKLOADS
-        => Injection::of(releases::failing(ctx, &resolved.workloads, release.defect));
+    /// Rolls out a release with a defect. Healing rolls the Deployments back.
+    BadRelease(release: BadRelease): ON_WORKLOADS.has(Effect::BadRelease)
+        => releases::failing(ctx, &resolved.workloads, release.defect);
     /// Lets the database migrations of a new release fail halfway.
-    FailMigrations: OTHER
-        => Injection::of(releases::failing_migrations(ctx));
+    FailMigrations: OTHER.has(Effect::BadRelease)
+        => releases::migrations(ctx);
     /// Starts a Job from this CronJob, and waits for its end.
     StartCronJob(name: String): OTHER.at_once().needs(StartCronJob::NEEDS)
         => jobs::started(ctx, name)?;
@@ -173,6 +175,18 @@ impl Fault {
     /// Whether the fault stays in place until it is healed.
     pub fn lasts(&self) -> bool {
         self.kind().lasts
+    }
+
+    /// What decides whether a check has something to judge after this fault.
+    pub fn shape(&self) -> Shape {
+        let own = || self.own_targets().into_iter().flat_map(|targets| &targets.0);
+        let hits_sentinels = own().any(|target| matches!(target, Target::MostSentinels(_)));
+        Shape {
+            effect: if hits_sentinels { Effect::SentinelsDown } else { self.kind().effect },
+            is_on_nodes: self.nodes().is_some(),
+            hits_majority: own().any(|target| matches!(target, Target::All(_) | Target::Majority(_))),
+            spares_primary: own().all(|target| matches!(target, Target::Replica(_))),
+        }
     }
 
     /// Builds the parts to inject for this fault.

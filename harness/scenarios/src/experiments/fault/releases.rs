@@ -1,6 +1,7 @@
 //! Faults that roll out a release: an upgrade, the same release again, a release with a defect, or a release whose
 //! database migrations fail.
 
+use super::injection::Injection;
 use crate::clients::{inferred, pods};
 use gauntlet_cluster::ready::find;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -66,9 +67,17 @@ pub fn with_defect(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Def
     deployments.filter_map(|deployment| Release::from_deployment(&deployment, defect)).collect()
 }
 
-pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Option<FailingRelease> {
+pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: Defect) -> Injection {
     let releases = with_defect(ctx, workloads, defect);
-    (!releases.is_empty()).then(|| FailingRelease::new(defect, releases))
+    let rolled_back = releases.iter().map(|release| (release.namespace.clone(), release.deployment.clone())).collect();
+    Injection { rolled_back, ..Injection::of((!releases.is_empty()).then(|| FailingRelease::new(defect, releases))) }
+}
+
+pub(super) fn migrations(ctx: &ScenarioContext) -> Injection {
+    let faults = failing_migrations(ctx);
+    let deployments = faults.iter().filter_map(|fault| deployment_of(fault.migration()));
+    let rolled_back = deployments.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).collect();
+    Injection { rolled_back, ..Injection::of(faults) }
 }
 
 /// The failing migrations of Jobs, and of the Deployments that keep their old pods during a release.
@@ -87,7 +96,7 @@ fn release_name(ctx: &ScenarioContext) -> String {
 }
 
 /// The namespace and name of the Deployment whose init container migrates.
-pub fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
+fn deployment_of(migration: &DatabaseMigration) -> Option<(&str, &str)> {
     match migration {
         DatabaseMigration::InitContainer { namespace, deployment, .. } => Some((namespace, deployment)),
         DatabaseMigration::Job { .. } => None,

@@ -1,5 +1,6 @@
 //! The macro and the types that define the table of faults.
 
+use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_model::Capability;
 
 /// What the targets of a fault stand for.
@@ -16,16 +17,22 @@ pub enum Hits {
 #[derive(Clone, Copy)]
 pub struct Kind {
     pub hits: Hits,
+    pub effect: Effect,
     pub lasts: bool,
     pub needs: Option<Capability>,
 }
 
-pub const OTHER: Kind = Kind { hits: Hits::Other, lasts: true, needs: None };
+pub const OTHER: Kind = Kind { hits: Hits::Other, effect: Effect::Other, lasts: true, needs: None };
 pub const ON_PODS: Kind = Kind { hits: Hits::Pods, ..OTHER };
 pub const ON_NODES: Kind = Kind { hits: Hits::Nodes, ..OTHER };
 pub const ON_WORKLOADS: Kind = Kind { hits: Hits::Workloads, ..OTHER };
 
 impl Kind {
+    /// What the fault does, as checks see it.
+    pub fn has(self, effect: Effect) -> Self {
+        Self { effect, ..self }
+    }
+
     /// The fault happens once, and leaves nothing to heal.
     pub fn at_once(self) -> Self {
         Self { lasts: false, ..self }

@@ -5,12 +5,17 @@ use gauntlet_cluster::ready::{is_finished, is_running};
 use gauntlet_cluster::running;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::{DeploymentContext, ScenarioContext};
-use gauntlet_findings::Error;
+use gauntlet_findings::{Error, findings};
 use gauntlet_model::contract::store::Store;
 use gauntlet_stores::driver::Members;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::sync::Arc;
+
+findings! {
+    pub RolesUnknown { workload: String } = "roles-unknown"
+        => format!("Gauntlet cannot find the primary of {workload}: list it under `stores`, or name a `pod`");
+}
 
 /// A pod that a fault hits.
 #[derive(Debug, Clone)]

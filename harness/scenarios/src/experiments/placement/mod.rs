@@ -22,7 +22,7 @@ pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> 
 pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
-    stores: &[placement::Placement<'_>],
+    stores: &[placement::Placement],
 ) -> Option<&'a [String]> {
     Placement::current(ctx)
         .most_disruptive_group(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))

@@ -2,9 +2,17 @@
 //! or, for a StatefulSet, the fields that may change.
 
 use super::changes::changed_fields;
+use gauntlet_checks::kinds::MANIFESTS_ACCEPTED;
 use gauntlet_cluster::apply::{self, Refusal, name_of};
+use gauntlet_engine::ScenarioContext;
+use gauntlet_engine::startup::NotAccepted;
+use gauntlet_findings::Error;
 use gauntlet_findings::words::{is, list};
+use gauntlet_manifests::sync;
+use gauntlet_model::Situation;
+use gauntlet_recording::Check;
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// Phrases that identify a refusal to change an immutable field. The API has no specific error code for that.
 const WORDINGS: [&str; 4] = ["immutable", "may not change", "cannot change", "updates to "];
@@ -69,6 +77,39 @@ fn comparable(object: &Value) -> Value {
         clear(pvc, "/spec/volumeMode", "Filesystem");
     }
     object
+}
+
+/// Prepares the next release, and returns whether the API would accept all of it.
+pub async fn release_accepted(ctx: &ScenarioContext, promise: &str) -> Result<bool, Error> {
+    let release = ctx.next_release()?;
+    ctx.prepare_release(release).await?;
+    let refusals = ctx.release_refusals(release).await?;
+    let described = |refusal: Refusal| {
+        let message = explained(&refusal, ctx.deployed_objects(), &release.objects);
+        (refusal.object, message.unwrap_or(refusal.message))
+    };
+    let messages: BTreeMap<String, String> = refusals.into_iter().map(described).collect();
+    if messages.is_empty() {
+        return Ok(true);
+    }
+    ctx.without_fault();
+    let check = ctx.check(MANIFESTS_ACCEPTED, promise).when(Situation::Upgraded);
+    Ok(ctx.check_step(&check, Err(NotAccepted { messages }.into())))
+}
+
+/// Reports which immutable fields keep a release from being rolled out. Helm's own error only repeats the API server's
+/// message, which does not name the changed fields.
+pub async fn report(ctx: &ScenarioContext, check: &Check, previous: &[Value]) -> Result<(), Error> {
+    let release = ctx.next_release()?;
+    let updated = release.objects.iter().filter(|object| !sync::is_hook(object));
+    let updated: Vec<Value> = updated.cloned().collect();
+    let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
+    let described = |refusal: &Refusal| Some((refusal.object.clone(), explained(refusal, previous, &release.objects)?));
+    let messages: BTreeMap<String, String> = refusals.iter().filter_map(described).collect();
+    if !messages.is_empty() {
+        ctx.check_step(check, Err(NotAccepted { messages }.into()));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

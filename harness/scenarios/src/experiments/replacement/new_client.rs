@@ -3,31 +3,20 @@
 
 use crate::backups::dataset::TestDataset;
 use crate::clients::{Fleet, SERVED_WITHIN};
+use gauntlet_checks::experiment::releases::DATA_KEPT;
 use gauntlet_checks::input::Model;
-use gauntlet_checks::step::StepResult;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::words::list;
 use gauntlet_findings::{Error, built_in_check, findings};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
-use gauntlet_recording::{Check, Subject, check_kinds};
-use gauntlet_stores::driver::{self, Members};
-use std::collections::BTreeSet;
+use gauntlet_recording::Subject;
+use gauntlet_stores::driver::{self};
 use std::time::Duration;
-
-check_kinds! {
-    pub ACCESS_KEPT = "access-kept", "a new client can use {subject}{after}",
-        "a new client cannot use {subject}{after}: {finding}";
-    pub DATA_KEPT = "data-kept", "stored data is kept{after}", "{subject} has lost data{after}: {finding}";
-}
 
 findings! {
     pub OldClientsRefused { changed: Vec<String> } = "old-clients-refused"
         => format!("{} changed and only new clients are served, so earlier writes cannot be read back", list(changed));
-    AccessLost { changed: Vec<String>, message: String } = "access-lost" => match changed.is_empty() {
-        true => message.clone(),
-        false => format!("{} changed, and {message}", list(changed)),
-    };
 }
 
 /// How long a store whose pods are ready may take to serve a client.
@@ -50,12 +39,14 @@ pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<R
 }
 
 /// Removes each running client that its store no longer serves, provided that the store serves a new client. Running
-/// clients keep their old credentials, which a store may rightly refuse once Secrets have `changed`.
+/// clients keep their old credentials, which a store may rightly refuse once Secrets have `changed`. After an
+/// upgrade, the store's data then counts as not tested.
 pub async fn dismiss_refused(
     ctx: &ScenarioContext,
     fleet: &Fleet<'_>,
     situation: Situation,
     changed: &[String],
+    is_upgrade: bool,
 ) -> Result<(), Error> {
     let stores: Vec<&Store> = ctx.overlay_contract().stores().filter(|_| !changed.is_empty()).collect();
     for store in stores {
@@ -67,30 +58,12 @@ pub async fn dismiss_refused(
         if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
             let check = ctx.check(DATA_KEPT, built_in_check::KEEPS_DATA.id).when(situation.clone());
             let why = check.about(Subject::store(name)).skipped(OldClientsRefused { changed: changed.to_vec() });
+            let finding = why.finding.clone();
             fleet.dismiss(name, why).await?;
+            if is_upgrade {
+                ctx.cannot_test(Subject::store(name), finding);
+            }
         }
     }
     Ok(())
-}
-
-/// Checks that a store that served clients before a release also serves a new client, and returns that client.
-/// `changed` lists the Secrets that the release has changed.
-pub async fn check_access<'a>(
-    ctx: &'a ScenarioContext,
-    check: &Check,
-    store: &'a Store,
-    changed: &[String],
-) -> Result<Option<TestDataset<'a>>, Error> {
-    let check = check.clone().about(Subject::store(&store.name.value));
-    let client = connect(ctx, store).await?;
-    let lost = |message: &String| AccessLost { changed: changed.to_vec(), message: message.clone() }.into();
-    let input = StepResult::new(check, client.as_ref().err().map(lost));
-    // On an overloaded machine, probes may time out and take a pod out of its Service. Do not blame the release for
-    // that.
-    let members = Members::new(ctx, store)?;
-    let pods: BTreeSet<String> = members.names().into_iter().collect();
-    for result in ctx.judge(&Default::default(), &input).results {
-        ctx.record(ctx.unless_overloaded(result, &members.workload.namespace.value, &pods).await);
-    }
-    Ok(client.ok())
 }

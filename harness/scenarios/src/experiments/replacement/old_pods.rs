@@ -1,22 +1,15 @@
 //! Whether pods of the previous release still serve clients after an upgrade.
 
-use gauntlet_checks::releases::Answering;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_manifests::selector::service_selects;
-use gauntlet_recording::Check;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// `objects` are the objects of the new release, and `old` are the workloads that it should have removed.
-pub fn answering(check: Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> Answering {
-    Answering { check, services: answered_by(old, objects, snapshot) }
-}
-
 /// The workloads of `old` whose pods still answer Services of these objects, by Service.
-fn answered_by(old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> BTreeMap<String, Vec<String>> {
+pub fn answered_by(old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> BTreeMap<String, Vec<String>> {
     let services = objects.iter().filter(|object| object["kind"] == "Service");
     let answered = services.filter_map(|service| {
         let selector = &service["spec"]["selector"];

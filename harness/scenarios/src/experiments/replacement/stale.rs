@@ -2,11 +2,10 @@
 //! restarted the pods.
 
 use super::configuration::Configuration;
-use gauntlet_checks::releases::{KeptPods, KeptWorkload, KeyUse};
+use gauntlet_checks::releases::{KeptWorkload, KeyUse};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_manifests::list;
-use gauntlet_recording::Check;
 use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,13 +37,9 @@ pub fn has_old_pod(workload: &WorkloadRef, before: &Snapshot, now: &Snapshot) ->
     staying.any(|pod| workload.pods(before).any(|old| old.uid() == pod.uid()))
 }
 
-pub fn kept_pods(check: Check, kept: &[&WorkloadRef], before: &Configuration, now: &Configuration) -> KeptPods {
-    KeptPods { check, workloads: kept.iter().filter_map(|workload| kept_workload(workload, before, now)).collect() }
-}
-
 /// Returns `None` if the workload keeps old pods on purpose, through its update strategy or the strategy's
 /// `partition`.
-fn kept_workload(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<KeptWorkload> {
+pub fn kept_workload(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<KeptWorkload> {
     let object = now.workload(workload);
     let is_manual = object["spec"]["updateStrategy"]["type"] == "OnDelete";
     if is_manual || !before.changed_template(now, workload).is_empty() {
@@ -161,8 +156,9 @@ mod tests {
             ];
             Configuration(objects.map(|(kind, object)| ([kind, "shop", "web"].map(str::to_owned), object)).into())
         });
-        let check = Check::new("release.upgrade", "settings", "upgrades");
-        kept_pods(check, &[&WorkloadRef::new("Deployment", "shop", "web")], &before, &now).check()[0].outcome
+        let check = gauntlet_recording::Check::new("release.upgrade", "settings", "upgrades");
+        let workloads = Vec::from_iter(kept_workload(&WorkloadRef::new("Deployment", "shop", "web"), &before, &now));
+        gauntlet_checks::releases::KeptPods { check, workloads }.check()[0].outcome
     }
 
     #[test]

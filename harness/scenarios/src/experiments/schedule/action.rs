@@ -53,6 +53,18 @@ pub enum Action {
     /// Checks that the steady state returns, and that every client is served. During a fault, clients are judged only
     /// if it is the last entry of `meanwhile`.
     AwaitSteady,
+    /// Waits until the deployment has settled after the faults that have begun.
+    AwaitSettled,
+    /// Checks that every workload and Job of the release comes up, and says why one does not.
+    ReleaseStarts,
+    /// Evicts the pods of the lost nodes, as Kubernetes would after five minutes, and waits for their replacements.
+    EvictLostPods,
+    /// Force-deletes the pods of the lost nodes whose volumes the contract binds to their node.
+    ForceDeleteLostPods,
+    /// Runs the commands of an entry of the contract's `renewals`: the first in the step's first attempt, and so on.
+    RunRenewal,
+    /// Once the clients have ended, `helm uninstall` succeeds for each chart. It is the last step.
+    HelmUninstalls,
 }
 
 /// A change of objects. Each has a `kind`, and a `metadata.name` or else `metadata.labels` that select several.
@@ -245,7 +257,7 @@ impl Action {
                 true
             }
             Self::Http(http) => !["GET", "HEAD", "OPTIONS"].contains(&http.method().as_str()),
-            Self::Assert(_) | Self::Error(_) | Self::Wait(_) | Self::AwaitReady { .. } | Self::AwaitSteady => false,
+            _ => false,
         }
     }
 
@@ -289,7 +301,7 @@ impl Action {
             Self::Http(http) => (http.timeout, http.retry, http.throughout),
             Self::Run(run) => (run.timeout, run.retry, run.throughout),
             Self::Wait(time) | Self::AwaitReady { within: time, .. } => (Some(*time), None, None),
-            Self::Scale { .. } | Self::AwaitSteady => (None, None, None),
+            _ => (None, None, None),
         };
         RetryLimits {
             timeout: timeout.map_or(TIMEOUT, |time| time.0),

@@ -21,7 +21,7 @@ pub(super) fn problem(action: &Action) -> Option<String> {
         Action::Http(http) => request_problem(http),
         Action::AwaitReady { workload, .. } | Action::Scale { workload, .. } => is_placeholder(workload)
             .then(|| "this step needs the name of a workload; `await-steady` waits for all".to_owned()),
-        Action::Wait(_) | Action::AwaitSteady => None,
+        _ => None,
     };
     specific_problem.or_else(|| times_problem(action).map(str::to_owned))
 }

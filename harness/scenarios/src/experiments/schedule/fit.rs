@@ -2,24 +2,33 @@
 //! experiment, such as `graceful-shutdown` in an experiment that has no `restart`.
 
 use super::Schedule;
-use super::check::{ExperimentCheck, Precondition, StepCheck, name};
-use super::loss::Loss;
+use super::action::Action;
+use super::check::Precondition;
 use super::step::Step;
 use super::subject::{Feature, STORE, StoreFilter};
 use super::timing::TimedFault;
+use crate::experiments::certificate::section::Renewal;
 use crate::experiments::fault::{Fault, Target};
+use gauntlet_checks::experiment::{NamedCheck, Requirement};
 use gauntlet_model::contract::check::Validation;
+use serde_json::json;
 
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if entry.for_each.as_ref().is_some_and(|subjects| is_contradictory(&subjects.store)) {
         validation.add(&entry.name, "no store can fit this `forEach`, since its features exclude each other");
     }
-    for check in &entry.before {
-        check.problem_with(entry.features()).into_iter().for_each(|problem| validation.add(check, problem));
+    for precondition in &entry.before {
+        if let Precondition::Check(check) = precondition.value
+            && !check.definition().needs_no_fault
+        {
+            validation
+                .add(precondition, format!("`{check}` judges what a fault does: name it under the `checks` of a step"));
+        }
     }
     for check in &entry.checks {
-        experiment_check_problem(entry, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+        lacking_fault(check.value, entry.faults()).into_iter().for_each(|problem| validation.add(check, problem));
     }
+    let has_renewals = !validation.contract.entries::<Renewal>().is_empty();
     let release_accepted = entry.before.iter().find(|check| check.value == Precondition::ReleaseAccepted);
     if let Some(check) = release_accepted.filter(|_| !entry.faults().any(|fault| matches!(fault, Fault::Upgrade))) {
         validation.add(check, "`release-accepted` needs a step with `upgrade`");
@@ -29,7 +38,7 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if let Some(early) = before_reapply.find(|timed| matches!(timed.fault, Fault::HelmRollback)) {
         validation.add(early, "`helm-rollback` needs an earlier `reapply`, which makes the revision that it undoes");
     }
-    for step in &entry.steps {
+    for (index, step) in entry.steps.iter().enumerate() {
         let mut awaited = step.meanwhile.iter().filter_map(|action| action.workload());
         if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
             validation.add(name, NEEDS_FOR_EACH);
@@ -37,8 +46,16 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
         for timed in &step.faults {
             placeholder_problem(entry, timed).into_iter().for_each(|problem| validation.add(timed, problem));
         }
-        for check in &step.checks {
-            step_check_problem(entry, step, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+        for action in &step.meanwhile {
+            let is_last = index + 1 == entry.steps.len();
+            action_problem(step, action, is_last).into_iter().for_each(|problem| validation.add(action, problem));
+        }
+        for check in &entry.checks_of(step) {
+            let mut requirements = check.definition().requirements.iter();
+            let unmet = requirements.find_map(|requirement| unmet(entry, step, *requirement, has_renewals));
+            let problem = lacking_fault(check.value, step.faults.iter().map(|timed| &timed.fault));
+            let problem = problem.or(unmet.map(|what| format!("`{}` needs {what}", check.value)));
+            problem.into_iter().for_each(|problem| validation.add(check, problem));
         }
     }
 }
@@ -68,81 +85,59 @@ fn placeholder_problem(entry: &Schedule, timed: &TimedFault) -> Option<&'static 
     }
 }
 
-/// Why an experiment-wide check does not fit: the experiment has none of the faults that the check is about.
-fn experiment_check_problem(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
-    let keys: &[&str] = match check {
-        ExperimentCheck::QuorumKept => &["exhaust-pdbs", "drain-node-of"],
-        ExperimentCheck::DrainObjective => {
-            let drains_node = |step: &Step| match &step.faults[..] {
-                [only] => matches!(&only.fault, Fault::DrainNodeOf(nodes) if matches!(nodes.0[..], [Target::Node(_)])),
-                _ => false,
-            };
-            let problem = "`drain-objective` needs a step whose only fault is `drain-node-of` of one `node`";
-            return (!entry.steps.iter().any(drains_node)).then(|| problem.to_owned());
-        }
-        ExperimentCheck::QuorumDuringRollout => &["restart", "bad-release", "upgrade"],
-        ExperimentCheck::GracefulShutdown | ExperimentCheck::NeedsNoSpareNode => &["restart"],
-        ExperimentCheck::PvcUsed | ExperimentCheck::DataKept | ExperimentCheck::HelmUninstalls => return None,
-    };
-    let has_one = entry.faults().any(|fault| keys.contains(&fault.key().as_str()));
-    (!has_one).then(|| format!("`{}` needs a step with one of these faults: {}", name(check), keys.join(", ")))
+/// Why the check would have nothing to judge after these faults.
+fn lacking_fault<'a>(check: NamedCheck, faults: impl Iterator<Item = &'a Fault>) -> Option<String> {
+    let definition = check.definition();
+    let mut shapes = faults.map(Fault::shape).peekable();
+    if shapes.peek().is_none() && !definition.spans_steps {
+        return Some(format!("`{check}` needs a step with `faults`"));
+    }
+    let wanted = definition.wanted?;
+    if definition.applies_to(shapes) { None } else { Some(format!("`{check}` needs {}", wanted.words)) }
 }
 
-fn step_check_problem(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
-    if let Some(keys) = check.faults() {
-        if !keys.contains(&step.faults.first()?.fault.key().as_str()) {
-            return Some(format!("`{}` needs one of these faults first in its step: {}", name(check), keys.join(", ")));
+/// What the step lacks for a requirement of its check, with the line to write.
+fn unmet(entry: &Schedule, step: &Step, requirement: Requirement, has_renewals: bool) -> Option<String> {
+    const SETTLED: &str = "the fault to last until the deployment has settled";
+    let mut unsettled = step.faults.iter().filter(|timed| timed.fault.lasts() && !step.settles(timed));
+    let has_action = |name: &str| step.meanwhile.iter().any(|action| json!(action.value) == name);
+    match requirement {
+        // A fault with its own end shows that the user has chosen its length.
+        Requirement::Settling if step.faults.iter().all(|timed| !timed.has_own_end()) && unsettled.next().is_some() => {
+            Some(format!(
+                "{SETTLED}: write `- await-settled` as the first entry of `meanwhile`, or give the fault a `for`"
+            ))
         }
-        return check_requirement_problem(entry, step, check).map(|problem| format!("`{}` {problem}", name(check)));
-    }
-    let [timed] = &step.faults[..] else { return Some("a step with this check has one fault".to_owned()) };
-    let Some(loss) = step.loss() else {
-        let fault = timed.fault.key();
-        return Some(format!(
-            "`checks` need a fault without `id` or times, and with one target. This `{fault}` is none of those that \
-             they can judge: {}",
-            Loss::ALL.map(Loss::example).join("; ")
-        ));
-    };
-    if !loss.is_of_nodes() && !timed.workloads().contains(&STORE) {
-        return Some("a step with `checks` has its fault on `$store` or on a `node`".to_owned());
-    }
-    check.problem_with(entry.features(), loss).or(lacking_evidence(entry, step, check).map(str::to_owned))
-}
-
-/// Why a check does not fit its step, given that the step begins with the right kind of fault.
-fn check_requirement_problem(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
-    let has_kill = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Kill(_)));
-    let hits_all = step.faults[0].fault.targets().all(|target| matches!(target, Target::All(_)));
-    match check {
-        _ if step.faults.iter().any(|timed| timed.has_own_end()) => {
-            Some("lets the faults last until it is decided, so they have no `for` or `until`")
+        Requirement::OnlySettling if unsettled.any(|timed| timed.fault.is_load()) => {
+            Some(format!("{SETTLED}: give it `until: settled`"))
         }
-        StepCheck::RequestsEnd if entry.clients.timeout.is_none() => Some("needs `clients.timeout`"),
-        StepCheck::NewPodsStart if !has_kill => Some("needs a `kill` in its step"),
-        StepCheck::SyncedWritesKept if !hits_all => Some("needs every member of a store, such as `{all: db}`"),
+        Requirement::Action(name) if !has_action(name) && (has_renewals || json!(Action::RunRenewal) != name) => {
+            let first = if step.faults.iter().any(|timed| timed.fault.lasts()) { "await-settled, " } else { "" };
+            Some(format!("the step to take an action: write `meanwhile: [{first}{name}]`"))
+        }
+        Requirement::Timeout if entry.clients.timeout.is_none() => Some("`clients.timeout`".to_owned()),
+        Requirement::Before(name) if entry.checks_before().all(|check| check.to_string() != name) => {
+            Some(format!("`{name}` under `before`"))
+        }
         _ => None,
     }
 }
 
-/// Why a check would pass without testing anything. Some checks need the fault to hit a primary, or need another check
-/// to keep the fault in place.
-fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
-    use StepCheck::{OnePrimary, PrimaryRejoins, PrimaryReturns, ReplicaTakeover, ServedAgain, SurvivorsKeepRunning};
-    let hits_primary = step.faults[0].fault.targets().all(|target| matches!(target, Target::Primary(_)));
-    let is_kept_down = step.loss() == Some(Loss::Member);
-    match check {
-        ReplicaTakeover | PrimaryRejoins | PrimaryReturns | OnePrimary if !hits_primary => {
-            Some("this check needs the target `{primary: $store}`")
+/// Why an action cannot be taken at its place.
+fn action_problem(step: &Step, action: &Action, is_last_step: bool) -> Option<&'static str> {
+    let lasting = || step.faults.iter().filter(|timed| !timed.has_own_end()).map(|timed| &timed.fault);
+    match action {
+        Action::HelmUninstalls if !is_last_step || !step.faults.is_empty() => {
+            Some("`helm-uninstalls` is the last step")
         }
-        PrimaryRejoins | OnePrimary if !step.has(ReplicaTakeover) && (is_kept_down || check == PrimaryRejoins) => {
-            Some("this check needs `replica-takeover` beside it, which lets the fault last until there is a successor")
+        Action::AwaitSettled | Action::RunRenewal if step.faults.is_empty() => {
+            Some("this action belongs under the `meanwhile` of a step with `faults`")
         }
-        SurvivorsKeepRunning if is_kept_down && !step.has(ServedAgain) => {
-            Some("this check needs `served-again` beside it, which lets the fault last until the election is over")
+        Action::EvictLostPods if !lasting().any(Fault::is_node_outage) => {
+            Some("`evict-lost-pods` needs a lost node without `for` or `until` in its step")
         }
-        PrimaryReturns if entry.before.iter().all(|check| check.value != Precondition::ReplicasInSync) => {
-            Some("`primary-returns` needs `replicas-in-sync` under `before`")
+        Action::ForceDeleteLostPods if !lasting().any(|fault| matches!(fault, Fault::StopNodeOf(_))) => {
+            Some("`force-delete-lost-pods` needs a `stop-node-of` without `for` or `until` in its step")
         }
         _ => None,
     }

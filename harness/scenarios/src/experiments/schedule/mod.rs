@@ -7,8 +7,7 @@
 //! - `action`: what a test does and checks, apart from faults
 //! - `impact`: how much disruption the actions may cause
 //! - `subject`: the stores (databases and message brokers) for which an experiment is repeated
-//! - `check`: the checks that an experiment can ask for
-//! - `loss`: classifies a fault by what is lost, such as one member or the quorum
+//! - `check`: how checks are written
 //! - `order`: which faults of a step must begin or end before which others
 //! - `validation`, `action_validation`, `fit`: reject experiments that cannot be run or checked
 //! - `set_up`: how the cluster must be set up for an experiment
@@ -19,9 +18,10 @@
 mod action;
 mod action_validation;
 mod check;
+#[cfg(test)]
+mod check_tests;
 mod fit;
 mod impact;
-mod loss;
 mod needs;
 mod order;
 mod placeholder;
@@ -39,9 +39,8 @@ pub use crate::experiments::fault::{
     BadRelease, Calls, CallsAre, DamagedFiles, Fault, Partition, Pause, Sidecar, Target, Targets,
 };
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, RetryLimits};
-pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
+pub use check::Precondition;
 pub use impact::Impact;
-pub use loss::Loss;
 pub use needs::Needs;
 pub use placeholder::{EACH, Placeholder, WorkloadSet};
 pub use printing::print;
@@ -50,6 +49,7 @@ pub use step::{Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
 pub use timing::{Condition, TimedFault, Timing};
 
+use gauntlet_checks::experiment::NamedCheck;
 use gauntlet_findings::built_in_check;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::problem::Problem;
@@ -81,9 +81,9 @@ pub struct Schedule {
     /// The checks before the first fault.
     #[serde(default)]
     pub before: Vec<Located<Precondition>>,
-    /// The checks that last for all steps.
-    #[serde(default)]
-    pub checks: Vec<Located<ExperimentCheck>>,
+    /// The checks of all steps to which they apply.
+    #[serde(default, deserialize_with = "check::list")]
+    pub checks: Vec<Located<NamedCheck>>,
     /// Runs the experiment first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
@@ -155,15 +155,39 @@ impl Schedule {
         }
     }
 
-    /// Whether the schedule names this check.
-    pub fn has(&self, wanted: ExperimentCheck) -> bool {
-        self.checks.iter().any(|check| check.value == wanted)
+    /// The checks under `before`.
+    pub fn checks_before(&self) -> impl Iterator<Item = NamedCheck> {
+        self.before
+            .iter()
+            .filter_map(|entry| if let Precondition::Check(check) = entry.value { Some(check) } else { None })
+    }
+
+    /// The checks that judge this step by itself: its own, and those of the experiment that apply to it.
+    pub fn checks_of(&self, step: &Step) -> Vec<Located<NamedCheck>> {
+        let applies = |check: &&Located<NamedCheck>| {
+            let definition = check.definition();
+            !step.faults.is_empty()
+                && !definition.spans_steps
+                && definition.applies_to(step.faults.iter().map(|timed| timed.fault.shape()))
+                && step.checks.iter().all(|own| own.value != check.value)
+        };
+        step.checks.iter().chain(self.checks.iter().filter(applies)).cloned().collect()
+    }
+
+    /// The checks that judge all steps as one interval.
+    pub fn checks_over_all(&self) -> impl Iterator<Item = NamedCheck> {
+        self.checks.iter().map(|check| check.value).filter(|check| check.definition().spans_steps)
+    }
+
+    /// Whether the experiment ends by removing the deployment.
+    pub fn uninstalls(&self) -> bool {
+        self.actions().any(|action| matches!(action.value, Action::HelmUninstalls))
     }
 
     /// Whether one of the schedule's faults or checks needs a Helm chart.
     pub fn uses_helm(&self) -> bool {
         self.before.iter().any(|check| check.value == Precondition::HelmTestsPass)
-            || self.has(ExperimentCheck::HelmUninstalls)
+            || self.uninstalls()
             || self.faults().any(|fault| matches!(fault, Fault::HelmRollback))
     }
 

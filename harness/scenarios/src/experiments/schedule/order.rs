@@ -19,7 +19,7 @@ impl Step {
                 self.position(id).map(Moment::Began)
             }
             Condition::Ended(id) => self.position(id).map(Moment::Ended),
-            Condition::Ready(_) | Condition::NewPrimary(_) => None,
+            Condition::Ready(_) | Condition::NewPrimary(_) | Condition::Settled => None,
         }
     }
 

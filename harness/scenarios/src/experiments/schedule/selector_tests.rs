@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 /// What the selector of a kind of fault stands for.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Hits {
+pub(super) enum Hits {
     Pods,
     Nodes,
     Workloads,
@@ -16,7 +16,7 @@ enum Hits {
 }
 
 /// Each kind as it is written, with `X` for its selector.
-const KINDS: [(Hits, &[&str]); 6] = [
+pub(super) const KINDS: [(Hits, &[&str]); 6] = [
     (
         Hits::Pods,
         &[

@@ -1,6 +1,6 @@
 //! How a cluster has to be set up for an experiment. All experiments of a file share one cluster.
 
-use super::{ExperimentCheck, Fault, Placeholder, Schedule};
+use super::{Fault, Placeholder, Schedule};
 use gauntlet_model::contract::check::Validation;
 use gauntlet_recording::scenario::ClusterNeed;
 
@@ -62,7 +62,7 @@ impl Schedule {
         });
         let of_zone = self.steps.iter().filter(|step| step.placeholder() == Some(Placeholder::BusiestZone));
         let at_start = self.at_start.then_some(SetUp::JustStarted);
-        let at_end = self.has(ExperimentCheck::HelmUninstalls).then_some(SetUp::Disposable);
+        let at_end = self.uninstalls().then_some(SetUp::Disposable);
         at_start.into_iter().chain(at_end).chain(of_faults).chain(of_zone.map(|_| SetUp::Zones))
     }
 }

@@ -2,10 +2,9 @@
 //! A step without faults has one action.
 
 use super::action::Action;
-use super::check::StepCheck;
-use super::loss::Loss;
-use super::timing::{Resumed, TimedFault};
+use super::timing::{Condition, Resumed, TimedFault};
 use crate::experiments::fault::{Calls, Fault};
+use gauntlet_checks::experiment::NamedCheck;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_manifests::yaml::{Located, field_names};
 use gauntlet_model::contract::objective::Percent;
@@ -25,14 +24,15 @@ const STEP_KEYS: [&str; 7] = ["faults", "meanwhile", "checks", "services", "reco
 #[serde(remote = "Self", deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "ExperimentStep")]
 pub struct Step {
-    /// The faults. By default they begin in order, and end after the last entry of `meanwhile`.
+    /// The faults. By default they begin in order, and end after the last entry of `meanwhile`. Without that key,
+    /// they end once the deployment has settled.
     pub faults: Vec<Located<TimedFault>>,
     /// What is done and checked while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Located<Action>>,
     /// Further checks, in addition to the checks of data, availability and recovery that every step has.
-    #[serde(default)]
-    pub checks: Vec<Located<StepCheck>>,
+    #[serde(default, deserialize_with = "super::check::list")]
+    pub checks: Vec<Located<NamedCheck>>,
     /// Limits for Services from the first fault until pods and clients have recovered.
     #[serde(default)]
     pub services: Vec<Limits>,
@@ -66,19 +66,18 @@ impl Step {
         self.meanwhile.first().filter(|_| self.faults.is_empty())
     }
 
-    /// The loss that the step's fault causes, if the step has exactly one fault.
-    pub fn loss(&self) -> Option<Loss> {
-        if let [only] = &self.faults[..] { Loss::of(only) } else { None }
+    /// Whether this fault lasts until the deployment has settled after it.
+    pub fn settles(&self, timed: &TimedFault) -> bool {
+        if timed.has_own_end() {
+            return timed.timing.until == Some(Condition::Settled);
+        }
+        let is_awaited = self.meanwhile.iter().any(|action| matches!(action.value, Action::AwaitSettled));
+        timed.fault.lasts() && (self.meanwhile.is_empty() || is_awaited)
     }
 
     /// The calls that the step's faults disturb.
     pub fn calls(&self) -> impl Iterator<Item = &Calls> {
         self.faults.iter().filter_map(|timed| if let Fault::Calls(calls) = &timed.fault { Some(calls) } else { None })
-    }
-
-    /// Whether the step names this check.
-    pub fn has(&self, wanted: StepCheck) -> bool {
-        self.checks.iter().any(|check| check.value == wanted)
     }
 
     /// The index of the fault with this id.

@@ -36,6 +36,9 @@ pub trait Injector: Sync {
 
     async fn prove_healing(&self, index: usize);
 
+    /// Waits until the deployment has settled after the fault.
+    async fn settle(&self, index: usize) -> Result<(), Error>;
+
     /// Waits for a condition that must be observed on the cluster, such as `unready`, and returns whether it was met.
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool;
 }
@@ -99,9 +102,9 @@ impl<'a> Timeline<'a> {
         self.await_state(|state| (0..=following).all(|index| state.proven.contains(&index))).await
     }
 
-    /// Waits until [`Self::play`] has nothing left to do.
-    pub async fn await_end(&self) {
-        self.await_state(|state| state.is_over).await;
+    /// Waits until [`Self::play`] has nothing left to do, and returns whether all faults were injected.
+    pub async fn await_end(&self) -> bool {
+        self.await_state(|state| state.is_over).await && self.state.borrow().halt.is_none()
     }
 
     /// Heals the remaining faults, and then proves all healings. Node faults are healed first, since healing other
@@ -133,7 +136,9 @@ impl<'a> Timeline<'a> {
         let timed = &self.step.faults[index];
         if !timed.fault.lasts() {
             self.reach(Moment::Ended(index));
-        } else if timed.has_own_end() && self.unless_halted(self.await_own_end(index, began)).await.is_some() {
+        } else if timed.has_own_end()
+            && self.unless_halted(self.await_own_end(index, began)).await.transpose()?.is_some()
+        {
             self.end(index).await?;
         }
         Ok(())
@@ -194,12 +199,14 @@ impl<'a> Timeline<'a> {
         Ok(Some(began))
     }
 
-    async fn await_own_end(&self, index: usize, began: Instant) {
+    async fn await_own_end(&self, index: usize, began: Instant) -> Result<(), Error> {
         let timing = &self.step.faults[index].timing;
-        if let Some(condition) = &timing.until {
-            self.await_condition(index, condition).await;
+        match &timing.until {
+            Some(Condition::Settled) => self.injector.settle(index).await?,
+            Some(condition) => drop(self.await_condition(index, condition).await),
+            None => sleep_until(began + timing.length.map_or(Duration::ZERO, |time| time.0)).await,
         }
-        sleep_until(began + timing.length.map_or(Duration::ZERO, |time| time.0)).await;
+        Ok(())
     }
 
     async fn end(&self, index: usize) -> Result<(), Error> {

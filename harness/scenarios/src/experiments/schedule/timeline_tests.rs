@@ -48,6 +48,11 @@ impl Injector for Fake {
         self.log('?', index).await;
     }
 
+    async fn settle(&self, _: usize) -> Result<(), Error> {
+        tokio::time::sleep(Duration::from_secs(7)).await;
+        Ok(())
+    }
+
     async fn await_condition(&self, _: usize, condition: &Condition) -> bool {
         sleep(Duration::from_secs(7)).await;
         condition.workload() != Some("numb")
@@ -75,6 +80,7 @@ async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_an
         ("{crash: a, id: x, until: {new-primary: a}}, {kill: b, after: {ended: x}}", "+0@0 -0@8 ?0@8 +1@8 -1@9 ?1@9"),
         ("{kill: a}, {kill: a, after: {ready: a}, plus: 1s}", "+0@0 +1@9 -1@10 -0@10 ?1@10 ?0@10"),
         ("{freeze-node-of: a}, {crash: b}", "+0@0 +1@0 -0@20 -1@20 ?0@20 ?1@20"),
+        ("{crash: a, until: settled}", "+0@0 -0@8 ?0@8"),
         ("{freeze-node-of: a, for: 5s}", "+0@0 -0@20 ?0@20"),
     ] {
         assert_eq!(play(faults).await, (expected.to_owned(), None), "{faults}");

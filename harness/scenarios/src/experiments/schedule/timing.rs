@@ -30,9 +30,10 @@ pub struct Timing {
     /// The fault ends after this time, but not before its effect is proven.
     #[serde(rename = "for")]
     pub length: Option<HumanDuration>,
-    /// The fault ends once this condition holds. By default it ends with the step.
+    /// The fault ends once this condition holds. By default it ends after `meanwhile`, or else at `settled`.
     pub until: Option<Condition>,
-    /// The longest wait for a condition other than `began` and `ended`. Defaults to `steadyState.within`.
+    /// The longest wait for a condition other than `began` and `ended`. Defaults to `steadyState.within`,
+    /// except for `settled`.
     pub at_most: Option<HumanDuration>,
 }
 
@@ -53,6 +54,8 @@ pub enum Condition {
     Ready(String),
     /// The store of this workload has a different primary or leader than when the step began.
     NewPrimary(String),
+    /// The deployment has reacted to the fault, or has had the time to. Only for `until`.
+    Settled,
 }
 
 impl Condition {
@@ -68,7 +71,7 @@ impl Condition {
     pub fn fault(&self) -> Option<&String> {
         match self {
             Self::Began(id) | Self::Ended(id) | Self::Unready(id) | Self::Stalled(id) => Some(id),
-            Self::Ready(_) | Self::NewPrimary(_) => None,
+            Self::Ready(_) | Self::NewPrimary(_) | Self::Settled => None,
         }
     }
 }

@@ -90,12 +90,14 @@ fn timing_problem(timed: &TimedFault) -> Option<&'static str> {
     let timing = &timed.timing;
     if timed.has_own_end() && !timed.fault.lasts() {
         Some("this fault has nothing to heal, so it takes neither `for` nor `until`")
+    } else if timing.after == Some(Condition::Settled) {
+        Some("`settled` ends a fault: give the earlier one `until: settled`, and begin this one after it has `ended`")
     } else if timing.length.is_some() && timing.until.is_some() {
         Some("a fault ends either after `for` or at `until`")
     } else if timing.at_most.is_some()
         && timed.conditions().all(|condition| matches!(condition, Condition::Began(_) | Condition::Ended(_)))
     {
-        Some("`atMost` limits the wait for `ready`, `new-primary`, `unready` or `stalled`, and this fault has none")
+        Some("`atMost` limits the wait for a condition other than `began` and `ended`, and this fault has none")
     } else if [timing.plus, timing.length, timing.at_most].into_iter().flatten().any(|time| time.0 > LONGEST_WAIT) {
         Some("a time is at most 30m")
     } else {
@@ -235,7 +237,7 @@ fn needs_api(step: &Step, outage: usize) -> bool {
     };
     step.faults[outage].timing.until.is_some()
         || !(0..step.faults.len()).all(does_not_overlap)
-        || step.meanwhile.iter().any(|action| !matches!(action.value, Action::Wait(_)))
+        || step.meanwhile.iter().any(|action| !matches!(action.value, Action::Wait(_) | Action::AwaitSettled))
 }
 
 #[cfg(test)]
@@ -284,13 +286,13 @@ mod tests {
             ("faults: [{kill: $all}, {restart: $each}]", "one placeholder"),
             ("faults: [{kill: web, after: {ready: $workers}}]", "cannot wait for `$workers`"),
             ("faults: [{crash: web, until: {stalled: a}}, {kill: web, id: a}]", "the `id` of a `drain-node-of`"),
-            ("faults: [{kill: web}], checks: [rollback-possible]", "needs one of these faults"),
+            ("faults: [{kill: web}], checks: [rollback-possible]", "needs a release to roll back"),
             ("faults: [{restart: $all}, {kill: web, after: {ready: $all}}]", "cannot wait for `$all`"),
             ("faults: [{kill: web}], meanwhile: [{await-ready: {workload: $typo, within: 1s}}]", "name of a workload"),
             ("faults: [{dns-outage, id: a}, {kill: web, after: {unready: a}}]", "a fault on pods"),
-            ("faults: [{calls: {from: web, to: web, are: reset}, for: 1s}], checks: [speed-returns]", "no `for`"),
-            ("faults: [{stop-node-of: web}], checks: [synced-writes-kept]", "`{all: "),
-            ("faults: [dns-outage], checks: [new-pods-start]", "a `kill`"),
+            ("faults: [{calls: {from: web, to: web, are: reset}, for: 1s}], checks: [speed-returns]", ""),
+            ("faults: [{stop-node-of: web}], checks: [synced-writes-kept]", "`stop-node-of: {all: db}`"),
+            ("faults: [dns-outage], checks: [new-pods-start]", "`kill` or `stop`"),
             ("faults: []", "`faults` is empty"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("scale: {workload: web, replicas: 3}", ""),

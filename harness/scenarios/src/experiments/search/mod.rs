@@ -35,12 +35,13 @@ mod wording;
 pub use settings::Settings;
 
 use crate::clients::{Load, start_all};
-use crate::experiments::experiment::{self, RunningExperiment, StepSettings, Turn};
+use crate::experiments::experiment::{self, RunningExperiment, Selection, Turn};
 use crate::experiments::fault::victims::name_of;
 use crate::experiments::long_running_pods::has_long_running_pods;
 use crate::experiments::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
 use futures::future::BoxFuture;
+use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_engine::trials::{Decision, Trial, Trials};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use gauntlet_findings::duration::HumanDuration;
@@ -117,7 +118,7 @@ impl Search {
             }
         };
         let recovery = Box::pin(self.take_steps(&experiment, &steps, until)).await;
-        experiment.finish(recovery).await.map(drop)
+        experiment.finish(recovery).await
     }
 
     /// Runs the steps of a trial, records its [`TrialLog`], and returns whether the system has recovered. The
@@ -133,15 +134,10 @@ impl Search {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().log.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
-            let settings =
-                StepSettings::new(ctx.overlay_contract(), step, built_in_check::REPLACES.id, situation(number));
-            let turn = Turn {
-                experiment,
-                step,
-                number,
-                attempt: 1,
-                settings: StepSettings { may_skip_faults: true, ..settings },
-            };
+            let within = ctx.overlay_contract().contract.steady_state.within.0;
+            let terms = Terms::new(built_in_check::REPLACES.id, situation(number), within);
+            let selection = Selection::new(experiment, step, number);
+            let turn = Turn { selection, attempt: 1, terms, recovers_from: None, may_skip_faults: true };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();

@@ -3,15 +3,20 @@
 //! - `objects`: finds the objects on the cluster that an object in the test file selects
 //! - `changes`: `apply`, `patch`, `scale` and `delete`; `assertions`: `assert` and `error`
 //! - `commands`: `exec` and `run`; `requests`: `http`; `attempts`: how often these are tried
+//! - `lost_pods`: `evict-lost-pods` and `force-delete-lost-pods`; `renewal`: `run-renewal`
 
 mod assertions;
 mod attempts;
 mod changes;
 mod commands;
+mod lost_pods;
 mod objects;
+mod renewal;
 mod requests;
 
 use super::running::RunningExperiment;
+use super::settling;
+use super::stage::Stage;
 use crate::clients::SERVED;
 use crate::experiments::fault::victims;
 use crate::experiments::schedule::Action;
@@ -44,11 +49,12 @@ const MAX_DESCRIPTION_LENGTH: usize = 80;
 /// # Errors
 /// The action could not be attempted, for example because the API does not respond.
 pub(super) async fn take(
-    experiment: &RunningExperiment<'_>,
+    stage: Stage<'_>,
     action: &Located<Action>,
     steady: &Check,
     steady_within: Duration,
 ) -> Result<bool, Error> {
+    let experiment = stage.experiment;
     let ctx = experiment.ctx;
     let retry_limits = action.retry_limits();
     let description = description(action);
@@ -68,6 +74,13 @@ pub(super) async fn take(
             }
             return Ok(remark_if_failed(experiment, action, is_steady));
         }
+        Action::AwaitSettled => return settling::of_step(stage).boxed().await.map(|()| true),
+        Action::ReleaseStarts => return ctx.check_release(ctx.deployed_release(), steady).boxed().await,
+        Action::EvictLostPods => return lost_pods::evict(stage).boxed().await.map(|()| true),
+        Action::ForceDeleteLostPods => return lost_pods::force_delete(stage).boxed().await.map(|()| true),
+        Action::RunRenewal => return renewal::run(stage).boxed().await,
+        // Taken once the clients have ended.
+        Action::HelmUninstalls => return Ok(true),
         Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
             changes::change(experiment, action, change).boxed()
         }
@@ -88,7 +101,7 @@ pub(super) async fn take(
 /// If a wait in a user's test file has failed, adds a remark with the file and line of the step. The results of the
 /// wait itself name only pods and clients. Returns `has_passed` unchanged.
 pub(super) fn remark_if_failed(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
-    if !has_passed && !experiment.is_built_in {
+    if !has_passed && !experiment.recorder.is_built_in {
         experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });
     }
     has_passed
@@ -107,7 +120,7 @@ fn description(action: &Action) -> String {
         Action::Exec(exec) => format!("exec {}", exec.command.join(" ")),
         Action::Run(run) => format!("run {}", run.command.join(" ")),
         Action::Http(http) => format!("{} {}", http.method(), http.url),
-        Action::Wait(_) | Action::AwaitReady { .. } | Action::AwaitSteady => "wait".to_owned(),
+        _ => "wait".to_owned(),
     };
     // Only whole words are kept: the redactor would not recognise a part of a secret.
     let mut length = 0;

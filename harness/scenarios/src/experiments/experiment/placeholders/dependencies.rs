@@ -2,15 +2,17 @@
 
 use crate::experiments::calls::edges::{self, Dependency};
 use crate::experiments::calls::{self, NoDependencies};
-use crate::experiments::experiment::checks::outages::was_restarted;
 use crate::experiments::fault::victims::{name_of, refers_to};
 use crate::experiments::schedule::{Calls, CallsAre, EACH, Fault, Step};
+use gauntlet_checks::callers::KilledForDependency;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Error, Finding, findings};
 use std::collections::BTreeMap;
 
 findings! {
+    NoMatchingCall { from: String, to: String } = "no-matching-call"
+        => format!("not tested: a step with calls from {from} to {to}, since no such call is known");
     OnlyProbes = "only-probes"
         => "clients request only the paths of probes, which may not use a dependency: add `records` to a \
         contract, or --get URL, to test that requests succeed again";
@@ -47,6 +49,9 @@ pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
     found.retain(|dependency| is_end(&written.from, &dependency.caller) && is_end(&written.to, &dependency.callee));
     if found.is_empty() {
         ctx.inapplicable(NoDependencies);
+        if !ctx.fault_intervals().is_empty() {
+            ctx.remark(NoMatchingCall { from: written.from.clone(), to: written.to.clone() });
+        }
     } else if !calls::has_real_requests(ctx) {
         ctx.remark(OnlyProbes);
     }
@@ -56,6 +61,13 @@ pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
         turns.extend((!faults.is_empty()).then(|| step.with_faults_in_place(&faults)));
     }
     Ok(turns)
+}
+
+/// Whether a liveness probe restarted the caller during an earlier outage of this dependency.
+fn was_restarted(ctx: &ScenarioContext, dependency: &Dependency) -> bool {
+    let of_caller = ctx.results().into_iter().filter(|result| result.check.subject_name() == dependency.caller.name);
+    let mut kills = of_caller.filter_map(|result| result.finding.read::<KilledForDependency>());
+    kills.any(|killed| killed.dependency == dependency.callee.name)
 }
 
 /// The dependencies that fail together. With `each_callee`, a caller loses one callee at a time, and callers that do

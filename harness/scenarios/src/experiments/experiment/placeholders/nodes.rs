@@ -2,10 +2,12 @@
 
 use crate::experiments::drain::member_down::MemberDown;
 use crate::experiments::eviction::pdbs;
-use crate::experiments::experiment::checks::{drains, zones};
 use crate::experiments::experiment::running::RunningExperiment;
 use crate::experiments::placement::{most_disruptive, most_disruptive_with};
 use crate::experiments::schedule::{Step, Target};
+use gauntlet_checks::experiment::quorums;
+use gauntlet_checks::experiment::zones::{self, TooFewZones};
+use gauntlet_cluster::node_loss;
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
@@ -30,7 +32,11 @@ pub async fn busiest(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Er
 }
 
 pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
-    let Some(groups) = zones::groups_or_skip(ctx) else { return Ok(vec![]) };
+    let groups = zones::groups(&node_loss::zones(&ctx.view().snapshot(), ctx.cluster().workers()));
+    if groups.is_empty() {
+        ctx.inapplicable(TooFewZones);
+        return Ok(vec![]);
+    }
     let nodes = most_disruptive(ctx, &groups);
     Ok(vec![on(step, nodes.ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?)])
 }
@@ -40,10 +46,10 @@ pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
 pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
     let ctx = experiment.ctx;
     let snapshot = ctx.view().snapshot();
-    let members: Vec<_> = experiment.quorums.floors.iter().flat_map(|floor| floor.pods(&snapshot)).collect();
+    let members: Vec<_> = experiment.floors.iter().flat_map(|floor| floor.pods(&snapshot)).collect();
     let pods_on = |node: &str| pods_to_evict(&snapshot.pods, node);
     let matters = |node: &&String| {
-        drains::objective(ctx.overlay_contract()).is_some()
+        quorums::objective(ctx.overlay_contract()).is_some()
             || pods_on(node).iter().any(|pod| members.contains(pod) || pdbs::never_grant(&snapshot, pod))
     };
     let workers = ctx.cluster().workers();
@@ -54,7 +60,7 @@ pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
 
 /// The step with a quorum member to keep down, and the node of another member to drain.
 pub async fn beside_member(experiment: &RunningExperiment<'_>, step: &Step) -> Result<Vec<Step>, Error> {
-    let member = MemberDown::choose(experiment.ctx, &experiment.quorums.floors).await?;
+    let member = MemberDown::choose(experiment.ctx, &experiment.floors).await?;
     let resolve = |member: &MemberDown, target: &Target| match target {
         Target::Node(_) => vec![Target::Node(member.node.clone())],
         _ => vec![Target::Pod(member.pod.clone())],

@@ -3,7 +3,7 @@
 use super::reach::{self, Reach, ready_workloads, some};
 use super::{Turns, batches};
 use crate::clients::Client;
-use crate::experiments::experiment::checks::power_loss;
+use crate::experiments::experiment::samplers::disks;
 use crate::experiments::fault::victims::{self, name_in, name_of, store_of};
 use crate::experiments::schedule::{Fault, Step, Target, WorkloadSet};
 use gauntlet_cluster::images::is_substitute;
@@ -68,7 +68,7 @@ pub async fn groups(
         WorkloadSet::EachApplication => some(applications(ctx), NoApplication).map(one_by_one),
         WorkloadSet::Replicated => some(Vec::from_iter(replicated_one(ctx)), NoReplicatedDeployment).map(one_by_one),
         WorkloadSet::Workers => workers(ctx)?,
-        WorkloadSet::DurableStores => match power_loss::workloads(ctx)? {
+        WorkloadSet::DurableStores => match disks::workloads(ctx)? {
             Ok(names) => Ok(vec![named(ctx, &names)?]),
             Err(why) => Err(why),
         },
@@ -97,7 +97,7 @@ fn roles(step: &Step) -> impl Iterator<Item = &Target> {
 }
 
 /// Whether a workload has pods with this role. Some roles are looked for in all workloads of a store, so its first
-/// workload stands for the others.
+/// workload stands for the others. A store whose primary cannot be found is recorded as not tested.
 fn has_role(ctx: &ScenarioContext, workload: &WorkloadRef, role: &Target) -> bool {
     let store = store_of(ctx, workload);
     let is_first = store.is_none_or(|store| store.workload.value == workload.name);
@@ -105,9 +105,13 @@ fn has_role(ctx: &ScenarioContext, workload: &WorkloadRef, role: &Target) -> boo
         Target::Majority(_) | Target::Each(_) => is_first,
         Target::Primary(_) => {
             let is_alone = victims::pods(ctx, workload).len() == 1 && victims::members(ctx, workload).len() == 1;
-            is_first
-                && store
-                    .is_some_and(|store| is_alone || replicated::observable(ctx.overlay_contract(), store).is_some())
+            let Some(store) = store.filter(|_| is_first) else { return false };
+            let is_known = is_alone || replicated::observable(ctx.overlay_contract(), store).is_some();
+            if !is_known {
+                let why = victims::RolesUnknown { workload: workload.name.clone() };
+                ctx.cannot_test(gauntlet_recording::Subject::store(&store.name.value), why);
+            }
+            is_known
         }
         _ => true,
     }
