@@ -9,7 +9,7 @@ use std::time::Duration;
 
 findings! {
     NothingJudged { check: String } = "nothing-judged"
-        => format!("not tested: `{check}`, since it applies to nothing in this deployment");
+        => format!("not tested: `{check}`, since it found nothing to judge");
 }
 
 /// Every check has a shorter time limit of its own.

@@ -115,3 +115,9 @@ fn a_file_that_relies_on_a_check_to_act_is_refused_with_the_line_to_write() {
         assert!(problems(experiment).contains(line), "{experiment}: {}", problems(experiment));
     }
 }
+
+#[test]
+fn a_problem_of_a_check_of_all_steps_is_reported_once() {
+    let found = problems("{checks: [requests-end], steps: [{faults: [{kill: web}]}, {faults: [{kill: db}]}]}");
+    assert_eq!(found.matches("`requests-end` needs `clients.timeout`").count(), 1, "{found}");
+}

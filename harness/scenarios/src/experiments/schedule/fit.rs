@@ -12,6 +12,7 @@ use crate::experiments::fault::{Fault, Target};
 use gauntlet_checks::experiment::{NamedCheck, Requirement};
 use gauntlet_model::contract::check::Validation;
 use serde_json::json;
+use std::collections::BTreeSet;
 
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if entry.for_each.as_ref().is_some_and(|subjects| is_contradictory(&subjects.store)) {
@@ -38,6 +39,8 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     if let Some(early) = before_reapply.find(|timed| matches!(timed.fault, Fault::HelmRollback)) {
         validation.add(early, "`helm-rollback` needs an earlier `reapply`, which makes the revision that it undoes");
     }
+    // A check of all steps is looked at once for each of them.
+    let mut reported = BTreeSet::new();
     for (index, step) in entry.steps.iter().enumerate() {
         let mut awaited = step.meanwhile.iter().filter_map(|action| action.workload());
         if let Some(name) = awaited.find(|name| entry.for_each.is_none() && name.value == STORE) {
@@ -55,7 +58,9 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
             let unmet = requirements.find_map(|requirement| unmet(entry, step, *requirement, has_renewals));
             let problem = lacking_fault(check.value, step.faults.iter().map(|timed| &timed.fault));
             let problem = problem.or(unmet.map(|what| format!("`{}` needs {what}", check.value)));
-            problem.into_iter().for_each(|problem| validation.add(check, problem));
+            if let Some(problem) = problem.filter(|problem| reported.insert((check.line, problem.clone()))) {
+                validation.add(check, problem);
+            }
         }
     }
 }
