@@ -61,8 +61,9 @@ fn is_inconclusive(verdict: &Verdict, is_expected: impl Fn(&Reason) -> bool) -> 
 
 fn a_drain_without_a_node_is_inconclusive() -> Result<(), Failed> {
     let judged = run(&Case::bundled("guestbook")?, "drain.nodes", Ineffective::without_workers())?;
-    let is_expected = is_inconclusive(&judged.verdict, |reason| matches!(reason, Reason::NoFault));
-    judged.expect(is_expected, "an inconclusive result, since there was no fault")
+    let errors = judged.verdict.errors();
+    let is_expected = matches!(&errors[..], [Reason::Error { message }] if message.starts_with("no node that may"));
+    judged.expect(is_expected, "an inconclusive result, since there is no node to drain")
 }
 
 fn the_matrix_is_inconclusive_where_policies_are_not_enforced() -> Result<(), Failed> {
