@@ -11,13 +11,10 @@ pub struct ExpectedFailureEntry {
     /// The id of a promise, or of a built-in check that no promise covers.
     pub promise: Ref,
     /// Only this check, such as `redis.failover/replica-takeover`. A `*` matches any text.
-    #[serde(default)]
     pub check: Option<String>,
     /// Only checks with this subject, as reports name it.
-    #[serde(default)]
     pub subject: Option<String>,
     /// Only failures with this cause.
-    #[serde(default)]
     pub cause: Option<FailureCause>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -25,7 +22,6 @@ pub struct ExpectedFailureEntry {
     /// Why the failure is expected, for reports.
     pub reason: Located<String>,
     /// A link to details, such as an issue.
-    #[serde(default)]
     pub link: Option<String>,
 }
 

@@ -33,7 +33,6 @@ pub struct Contract {
     #[serde(default)]
     pub document: String,
     /// The document's URL, for links in reports.
-    #[serde(default)]
     pub document_url: Option<Located<String>>,
     /// The ways of deploying the system, by the names that `--overlay` takes.
     pub overlays: BTreeMap<String, Overlay>,
@@ -68,16 +67,13 @@ pub struct Contract {
     #[serde(default)]
     pub quorums: Vec<Quorum>,
     /// The connections that are allowed, and those that must be denied.
-    #[serde(default)]
     pub network: Option<Network>,
     /// The nodes that everything has to fit on.
-    #[serde(default)]
     pub nodes: Option<Nodes>,
     /// Ingresses that the manifests must have, with their routes.
     #[serde(default)]
     pub ingresses: Vec<Ingress>,
     /// What Prometheus scrapes, and the alerts and metrics that must exist.
-    #[serde(default)]
     pub monitoring: Option<Monitoring>,
     /// Fields that single objects of the manifests must have or lack.
     #[serde(default)]
@@ -165,20 +161,16 @@ pub struct Overlay {
     #[serde(default)]
     pub values: Vec<String>,
     /// The namespace of objects without one, and of a chart's release. Defaults to `default`.
-    #[serde(default)]
     pub namespace: Option<Ref>,
     /// For a kustomization: whether it may read files outside of its directory.
     #[serde(default)]
     pub load_restrictor: LoadRestrictor,
     /// The pre-rendered manifests, for machines without kustomize or Helm; relative to the contract.
-    #[serde(default)]
     pub rendered: Option<Located<String>>,
     /// A caveat for every result from this overlay, such as that it stands in for something else.
-    #[serde(default)]
     pub remark: Option<String>,
     /// The number of worker nodes that the overlay is meant for. Clusters created for a run have that many, unless
     /// `--nodes` is given.
-    #[serde(default)]
     pub nodes: Option<std::num::NonZeroU8>,
     /// This overlay is used when `--overlay` is not given. Exactly one of several overlays must set it; a single one
     /// need not.
@@ -225,17 +217,14 @@ pub struct Promise {
     #[serde(default)]
     pub reference: String,
     /// The URL fragment that links to this passage of the document. It needs `documentUrl`.
-    #[serde(default)]
     pub at: Option<Located<String>>,
     /// Ids of built-in checks that test the same guarantee. Their results are reported under this promise.
     #[serde(default)]
     pub built_in_checks: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
     /// stub or nothing runs in its place, reports say that only the settings were checked.
-    #[serde(default)]
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract checks this promise, if the promise is not about what this contract deploys.
-    #[serde(default)]
     pub checked_by_system: Option<String>,
     /// The overlays to which the promise applies; empty means all.
     #[serde(default)]

@@ -18,10 +18,8 @@ pub struct ObjectFields {
     /// The kind of the object.
     pub kind: Located<String>,
     /// The name of the object. Without it, every object of the kind is meant.
-    #[serde(default)]
     pub name: Option<String>,
     /// The namespace of the object. Without it, objects of all namespaces are meant.
-    #[serde(default)]
     pub namespace: Option<Ref>,
     /// Required fields. Lists may have further elements.
     #[serde(default)]

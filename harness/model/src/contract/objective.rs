@@ -42,13 +42,10 @@ pub struct Pipeline {
     /// Reads the state of the job `{id}`. If the response is JSON, `ends` and `runs` are read from it too.
     pub status: Located<Request>,
     /// The request header that carries `key`.
-    #[serde(default)]
     pub key_header: Option<String>,
     /// The Secret key that holds the clients' API key.
-    #[serde(default)]
     pub key: Option<SecretKey>,
     /// The entry of `tokens` for which clients send a valid token, in place of a key.
-    #[serde(default)]
     pub token: Option<Ref>,
     /// The states in which a job has ended, as `status` reports them. Case-insensitive.
     pub final_states: Vec<String>,
@@ -57,7 +54,6 @@ pub struct Pipeline {
     /// The longest time from acceptance to completion of a job, without faults.
     pub done_within: HumanDuration,
     /// The id of the promise that checks of the pipeline count for.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -73,19 +69,15 @@ impl Pipeline {
 
 /// The limits that must be met during faults and drains.
 #[derive(Debug, Clone, Default, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct Objectives {
     /// Limits for stores that lose a primary.
-    #[serde(default)]
     pub failover: Vec<Failover>,
     /// Limits for JetStream and etcd stores that lose members.
-    #[serde(default)]
     pub consensus: Vec<Consensus>,
     /// Limits while nodes are drained.
-    #[serde(default)]
     pub drain: Option<Drain>,
     /// Limits for the jobs of pipelines.
-    #[serde(default)]
     pub jobs: Option<Jobs>,
 }
 
@@ -95,38 +87,29 @@ pub struct Objectives {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Serving {
     /// The name in reports. Without `service` and `url`, it is also the name of the Service.
-    #[serde(default)]
     pub name: Option<Located<String>>,
     /// The Service, if `url` does not identify it.
-    #[serde(default)]
     pub service: Option<Located<String>>,
     /// The URL that clients request instead of the pods' probe. Its scheme is `http`, `https`, `h2c`, `h2`, `ws`,
     /// `wss`, `sse`, `sses`, `grpc`, `grpcs`, `redis`, `sentinel`, `nats` or `tcp`.
-    #[serde(default)]
     pub url: Option<Located<String>>,
     /// The HTTP status of a successful response. By default, any status below 500 is a success. If clients request the
     /// path of the pods' probe, any status is a success, because programs may fail their probes while they still serve.
-    #[serde(default)]
     pub expect: Option<u16>,
     /// The entry of `tokens` whose token clients send. For HTTP URLs only.
-    #[serde(default)]
     pub token: Option<Ref>,
     /// The request rate, from 1 to 1000, over new and reused connections together. Defaults to 20, or to the rate
     /// needed to detect more failures than `planned.errorsAtMost`.
-    #[serde(default)]
     pub requests_per_second: Option<u32>,
     /// The longest time without an answer.
-    #[serde(default)]
     pub unavailable_at_most: Option<HumanDuration>,
     /// The limits for planned disruptions: restarts, releases and drains.
     #[serde(default)]
     pub planned: RequestLimits,
     /// A separate limit for rolling restarts and upgrades.
-    #[serde(default)]
     pub rollouts: Option<RolloutLimit>,
     /// The id of the promise under which the endpoint's checks are reported. Without it, they are reported under a
     /// built-in check.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -375,7 +358,6 @@ pub struct Unavailability {
     pub window: HumanDuration,
     /// For a pipeline: how many requests its pods may interrupt by terminating before they respond. Their outcome is
     /// unknown. Other unknown outcomes, from timeouts and server errors, are limited by `window`.
-    #[serde(default, rename = "interruptedAtMost")]
     pub interrupted_at_most: Option<u64>,
 }
 

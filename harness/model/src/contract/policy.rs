@@ -56,10 +56,8 @@ pub struct Ingress {
     /// The name of the Ingress. If no Ingress has this name, the Ingress is found by its host and its workloads.
     pub name: Located<String>,
     /// The host that the Ingress must have a rule for.
-    #[serde(default)]
     pub host: Option<String>,
     /// The entry of `certificates` whose Secret the Ingress must use for TLS.
-    #[serde(default)]
     pub tls: Option<Ref>,
     /// The paths that the Ingress must have.
     pub routes: Vec<Route>,
@@ -67,7 +65,6 @@ pub struct Ingress {
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -97,7 +94,6 @@ pub struct Route {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Monitoring {
     /// The workload or `network` peer that is Prometheus. Defaults to any pod in the namespace `monitoring`.
-    #[serde(default)]
     pub from: Option<Ref>,
     /// The ports that Prometheus must be able to scrape.
     pub targets: Vec<Target>,
@@ -108,7 +104,6 @@ pub struct Monitoring {
     #[serde(default)]
     pub metrics: Vec<Metric>,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -134,7 +129,6 @@ pub struct Target {
     /// The path of the metrics.
     pub path: String,
     /// The scrape interval that the ServiceMonitor must have.
-    #[serde(default)]
     pub interval: Option<HumanDuration>,
 }
 
@@ -165,7 +159,6 @@ pub struct Alert {
     #[serde(rename = "for")]
     pub pending_for: HumanDuration,
     /// The scrape target whose loss the alert reports. The alert must stay silent while only other targets are down.
-    #[serde(default)]
     pub target: Option<Ref>,
     /// Example series for which the alert must fire. If the expression compares one metric with a number, they are
     /// derived from it.

@@ -8,30 +8,23 @@ use std::collections::BTreeMap;
 
 /// Everything that Gauntlet creates before the overlay.
 #[derive(Debug, Clone, Default, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct Prerequisites {
     /// Namespaces to create, besides those of the contract's entries and of the manifests. A run refuses an existing
     /// cluster that has one of them already.
-    #[serde(default)]
     pub namespaces: Vec<Located<String>>,
     /// The id of the promise that pods use the Secrets and certificates listed here, with the same names and keys.
     /// Without this id, Gauntlet does not check how pods use them.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// Files of CustomResourceDefinitions that the manifests need.
-    #[serde(default)]
     pub crds: Vec<CrdFile>,
     /// Certificate authorities, generated for every run.
-    #[serde(default)]
     pub authorities: Vec<Authority>,
     /// TLS Secrets, generated for every run.
-    #[serde(default)]
     pub certificates: Vec<Certificate>,
     /// Secrets that the manifests use and do not contain.
-    #[serde(default)]
     pub secrets: Vec<Secret>,
     /// PersistentVolumeClaims that the manifests use and do not contain.
-    #[serde(default)]
     pub pvcs: Vec<Pvc>,
     /// The Secrets that are created in place of their sources in the manifests, such as SealedSecrets. Set only once
     /// the contract is combined with its manifests.

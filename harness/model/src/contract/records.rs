@@ -30,13 +30,11 @@ pub struct Records {
     /// Gives the record with this `{id}` a new `{value}`. Several workers send this request for the same record at
     /// once. The request is a conditional write if it contains `{previous}`, which is the value that was read, or a
     /// placeholder that `read` saves.
-    #[serde(default)]
     pub update: Option<Located<Request>>,
     /// Whether `update` appends its value to the record's existing values, all of which `read` returns.
     #[serde(default)]
     pub update_appends: bool,
     /// Deletes the record with this `{id}`.
-    #[serde(default)]
     pub delete: Option<Located<Request>>,
     /// Promises that every operation on a record takes effect at one moment between its request and its response.
     /// It needs `update` or `delete`.
@@ -44,7 +42,6 @@ pub struct Records {
     pub linearizable: bool,
     /// Lists records, so that duplicates are found. The request may list all records at once, the records with one
     /// `{value}`, or one `{page}` at a time, starting at page 1.
-    #[serde(default)]
     pub list: Option<Located<Request>>,
     /// Requests that each client sends first, in order. Cookies are kept.
     /// `{client}` is a name that no other client has.
@@ -54,7 +51,6 @@ pub struct Records {
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
     /// `USER:PASSWORD` for HTTP's basic authentication of all requests.
-    #[serde(default)]
     pub basic_auth: Option<String>,
     /// Placeholders whose values are in Secrets, in the namespace of the Service that `write` goes to.
     #[serde(default)]
@@ -67,7 +63,6 @@ pub struct Records {
     #[serde(default = "ten")]
     pub writes_per_second: u32,
     /// The id of the promise that checks of the records count for. Without it, they count for a built-in check.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]

@@ -16,60 +16,45 @@ pub type Values = BTreeMap<String, String>;
 /// One HTTP request. It has one of `get`, `post`, `put` and `url`, and at most one of `json`, `form` and `body`.
 /// Placeholders such as `{value}` are replaced in all of them, and in headers.
 #[derive(Debug, Clone, Default, Deserialize, Serialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(deny_unknown_fields, default, rename_all = "camelCase")]
 pub struct Request {
     /// The URL of a `GET`.
-    #[serde(default)]
     pub get: Option<String>,
     /// The URL of a `POST`.
-    #[serde(default)]
     pub post: Option<String>,
     /// The URL of a `PUT`.
-    #[serde(default)]
     pub put: Option<String>,
     /// The URL of a request with any `method`.
-    #[serde(default)]
     pub url: Option<String>,
     /// The method for `url`, such as `PATCH`.
-    #[serde(default)]
     pub method: Option<String>,
     /// Headers of this request.
-    #[serde(default)]
     pub headers: BTreeMap<String, String>,
     /// A body that is sent as JSON.
-    #[serde(default)]
     pub json: Option<Value>,
     /// A body that is sent as an HTML form.
-    #[serde(default)]
     pub form: Option<BTreeMap<String, String>>,
     /// A body that is sent as it is.
-    #[serde(default)]
     pub body: Option<String>,
     /// The statuses that mean success. Defaults to 200 to 299. Redirects are not followed.
-    #[serde(default)]
     pub expect: Vec<u16>,
     /// For a request that reads: the statuses that mean that there is no such record or job. Defaults to 404 and 410.
-    #[serde(default)]
     pub missing: Vec<u16>,
     /// For a request that writes: where the response has the id that the server chose.
     /// It is a JSON pointer such as `/id`, `header:NAME`, `regex:PATTERN` for the first group of a pattern, or `body`.
     /// Without it, the client chooses `{id}`.
-    #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub id: Option<Part>,
     /// For a request that reads: where the response has the record's value or the job's state, in the same syntax as
     /// `id`. Without this key, a record's value may be anywhere in the body.
-    #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub value: Option<Part>,
     /// Parts of the response to save as placeholders, in the same syntax as `id`. A step of `prepare` saves them for
     /// all later requests. `read` saves them for the `update` and `delete` of the same record, which may need the
     /// record's version, for example.
-    #[serde(default)]
     #[schemars(with = "BTreeMap<String, String>")]
     pub save: BTreeMap<String, Part>,
     /// For a step of `prepare`: the request logs in, and is repeated when the session has ended.
-    #[serde(default)]
     pub login: bool,
 }
 

@@ -17,16 +17,12 @@ pub struct Token {
     /// The workload that accepts the token.
     pub workload: Ref,
     /// The claim `iss`.
-    #[serde(default)]
     pub issuer: Option<String>,
     /// The claim `aud`.
-    #[serde(default)]
     pub audience: Option<String>,
     /// The location of the issuer's keys (JWKS), as configured in the program that verifies tokens.
-    #[serde(default)]
     pub keys: Option<Located<String>>,
     /// In place of `keys`: the shared secret that signs tokens (HS256), in the workload's namespace.
-    #[serde(default)]
     pub secret: Option<SecretKey>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]

@@ -20,25 +20,20 @@ pub struct WorkloadEntry {
     /// Labels of the workload's pods, as the manifests set them.
     pub labels: Labels,
     /// The container that does the work. By default it is the one with the name of the workload, or else the first.
-    #[serde(default)]
     pub container: Option<String>,
     /// The number of pods of a Deployment or StatefulSet. Without it, any number from one up is accepted.
-    #[serde(default)]
     pub replicas: Option<u32>,
     /// Per-overlay replica counts that override `replicas`, by overlay name.
     #[serde(default)]
     pub replicas_in: BTreeMap<String, u32>,
     /// The id of the promise for the numbers in `replicasIn`, if it is not `promise`.
-    #[serde(default)]
     pub replicas_promise: Option<Ref>,
     /// The ports of the workload's pods. With a `promise`, each must accept connections from another pod.
     #[serde(default)]
     pub ports: Vec<Port>,
     /// The entry of `security` that the workload's pods must meet.
-    #[serde(default)]
     pub security: Option<Ref>,
     /// The name of a Service that must select the workload's pods.
-    #[serde(default)]
     pub service: Option<String>,
     /// The workload's pods must prefer different nodes, by anti-affinity or a topology spread constraint.
     #[serde(default)]
@@ -47,7 +42,6 @@ pub struct WorkloadEntry {
     #[serde(default)]
     pub spread_in: OverlayFilter,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
@@ -115,16 +109,12 @@ pub struct Security {
     /// Whether containers must have `runAsNonRoot: true`.
     pub run_as_non_root: bool,
     /// The user id that containers must run as.
-    #[serde(default)]
     pub run_as_user: Option<i64>,
     /// The group id that containers must run as.
-    #[serde(default)]
     pub run_as_group: Option<i64>,
     /// The `fsGroup` that pods must have.
-    #[serde(default)]
     pub fs_group: Option<i64>,
     /// The type of seccomp profile that containers must have.
-    #[serde(default)]
     pub seccomp: Option<String>,
     /// Containers must have a read-only root file system.
     #[serde(default)]
@@ -136,7 +126,6 @@ pub struct Security {
     #[serde(default)]
     pub drop_capabilities: Vec<String>,
     /// The ServiceAccount that pods must use.
-    #[serde(default)]
     pub service_account: Option<String>,
     /// Whether pods may mount the token of their ServiceAccount. If true, they must mount it when the ServiceAccount
     /// has roles. If false, the token must not be mounted, and the ServiceAccount must have no roles.
@@ -146,7 +135,6 @@ pub struct Security {
     #[serde(default)]
     pub unlisted: bool,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
-    #[serde(default)]
     pub promise: Option<Ref>,
 }
 
@@ -159,11 +147,9 @@ pub struct Image {
     /// The stub or the other image that runs in place of this image.
     pub runs: ImageSource,
     /// The image's own program, which runs in place of a stub on an embedded cluster whose machine has it.
-    #[serde(default)]
     pub program: Option<OwnProgram>,
     /// A similar program that speaks the same protocol. An embedded cluster runs this program if its machine has it,
     /// and otherwise uses `runs`. Clusters that pull images run the image itself.
-    #[serde(default)]
     pub nearest: Option<NearestProgram>,
     /// The roles that a `listener` stub takes in processing jobs. With any other stub, only `migrate` is allowed. A
     /// listener then runs in place of that stub in Jobs and init containers.
