@@ -3,8 +3,7 @@
 
 use super::pod_template::service_account;
 use super::workload::Workload;
-use super::{Manifest, Manifests, list, rights};
-use serde_json::Value;
+use super::{Manifest, Manifests, custom, list, rights};
 
 const ARGO: &str = "argoproj.io";
 
@@ -32,10 +31,9 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
     if (resource.group(), resource.kind()) == (ARGO, "AppProject") {
         return true;
     }
-    let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]);
-    let defines_resource =
-        |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
-    let Some(definition) = definitions.find(defines_resource) else { return false };
+    let mut definitions = manifests.by_kind("CustomResourceDefinition");
+    let Some(definition) = definitions.find(|definition| custom::defines(definition, resource)) else { return false };
+    let definition = &definition.object["spec"];
     let plural = definition["names"]["plural"].as_str().unwrap_or_default();
     if workloads_allowed_to(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
         return false;

@@ -102,21 +102,11 @@ pub fn listing(files: &BTreeMap<String, String>) -> String {
 
 /// The digest of objects, independent of object and field order.
 pub fn hash_objects(objects: &[Value]) -> String {
-    let mut lines: Vec<String> = objects.iter().map(|object| sorted(object).to_string()).collect();
+    let mut objects = objects.to_vec();
+    objects.iter_mut().for_each(Value::sort_all_objects);
+    let mut lines: Vec<String> = objects.iter().map(Value::to_string).collect();
     lines.sort();
     hash_bytes(lines.join("\n").as_bytes())
-}
-
-/// The value with the fields of every object sorted by name.
-fn sorted(value: &Value) -> Value {
-    match value {
-        Value::Array(items) => items.iter().map(sorted).collect(),
-        Value::Object(fields) => {
-            let by_name: BTreeMap<&String, Value> = fields.iter().map(|(name, field)| (name, sorted(field))).collect();
-            Value::Object(by_name.into_iter().map(|(name, field)| (name.clone(), field)).collect())
-        }
-        other => other.clone(),
-    }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::certificate::ServerCertificate;
 use super::workload::Workload;
-use super::{Manifest, Manifests, entries, is_tcp, list, target_port};
+use super::{Manifest, Manifests, entries, is_tcp, labels, list, target_port};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -54,6 +54,13 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
+    /// Whether this object is the endpoint's Service.
+    fn is_of(&self, object: &Value) -> bool {
+        object["kind"] == "Service"
+            && object["metadata"]["name"] == self.service
+            && object["metadata"]["namespace"].as_str().unwrap_or("default") == self.namespace
+    }
+
     /// The host of the endpoint's URL.
     pub fn host(&self) -> &str {
         let rest = self.url.split("://").nth(1).unwrap_or(&self.url);
@@ -144,19 +151,13 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
     for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless) {
-        let is_endpoint_service = |object: &&Value| {
-            let metadata = &object["metadata"];
-            object["kind"] == "Service"
-                && metadata["name"] == endpoint.service.as_str()
-                && metadata["namespace"].as_str().unwrap_or("default") == endpoint.namespace
-        };
+        let is_endpoint_service = |object: &&Value| endpoint.is_of(object);
         let Some(spec) = objects.iter().find(is_endpoint_service).map(|service| &service["spec"]) else { continue };
         let mut ports = list(spec, "ports").filter(|port| is_tcp(port));
-        let labels = spec["selector"].as_object().into_iter().flatten();
         let members = ports.find(|port| port["port"].as_u64() == endpoint.port()).map(|port| Members {
             service: endpoint.service.clone(),
             namespace: endpoint.namespace.clone(),
-            labels: labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect(),
+            labels: labels(&spec["selector"]),
             port: target_port(port).clone(),
         });
         // Several endpoints may use the same Service.
@@ -276,15 +277,8 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
     /// The rate is low, because these ports only get a connection check and some Services have a dozen.
     const REQUESTS_PER_SECOND: u32 = 5;
     let to_endpoints = |service: &Value| {
-        let metadata = &service["metadata"];
-        let namespace = metadata["namespace"].as_str().unwrap_or("default");
-        let is_of_service =
-            |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
-        let service_endpoints: Vec<&Endpoint> = endpoints
-            .iter()
-            .filter(is_of_service)
-            .filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless)
-            .collect();
+        let with_cluster_ip = endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless);
+        let service_endpoints: Vec<&Endpoint> = with_cluster_ip.filter(|endpoint| endpoint.is_of(service)).collect();
         let is_already_tested = |port: u64| {
             service_endpoints
                 .iter()
@@ -296,7 +290,7 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
             let first = service_endpoints.first()?;
             Some(Endpoint {
                 name: format!("{} (port {port})", first.service),
-                url: format!("tcp://{}.{namespace}.svc:{port}", first.service),
+                url: format!("tcp://{}.{}.svc:{port}", first.service, first.namespace),
                 suggested_url: None,
                 expect: None,
                 token: None,
@@ -321,11 +315,23 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
     let probed = ports().find_map(|port| {
         let to = pod_port(port)?;
         let port = client_port(port)?;
-        let http = workload.http_path(to).map(|path| format!("http://{host}:{port}{path}"));
-        let https = || workload.https_path(to).map(|path| format!("https://{host}:{port}{path}"));
-        http.or_else(https).or_else(|| workload.speaks_grpc(to).then(|| format!("grpc://{host}:{port}")))
+        let gets = || workload.probes_on("httpGet", to);
+        if let Some(get) = gets().find(|get| get["scheme"] != "HTTPS") {
+            return Some(format!("http://{host}:{port}{}", probed_path(get)));
+        }
+        // A probe with `host` targets another host.
+        if let Some(get) = gets().find(|get| get["host"].is_null()) {
+            return Some(format!("https://{host}:{port}{}", probed_path(get)));
+        }
+        workload.probes_on("grpc", to).next().map(|_| format!("grpc://{host}:{port}"))
     });
     probed.or_else(|| Some(format!("tcp://{host}:{}", ports().find_map(client_port)?)))
+}
+
+/// Returns the path of an `httpGet` probe. A missing leading slash is added, as the kubelet does.
+fn probed_path(get: &Value) -> String {
+    let path = get["path"].as_str().unwrap_or_default();
+    format!("/{}", path.strip_prefix('/').unwrap_or(path))
 }
 
 /// Suggests a URL with a specific protocol in place of `url`, because pods without an HTTP probe may still serve HTTP.
@@ -431,6 +437,13 @@ spec:
             let roles =
                 found.iter().map(|endpoint| (&*endpoint.name, endpoint.role.keys().map(String::as_str).collect()));
             assert_eq!(roles.collect::<Vec<(&str, Vec<&str>)>>(), expected, "{selector}");
+        }
+    }
+
+    #[test]
+    fn the_path_of_a_probe_begins_with_one_slash() {
+        for (path, expected) in [(Some("/up"), "/up"), (Some("rest/up"), "/rest/up"), (Some(""), "/"), (None, "/")] {
+            assert_eq!(probed_path(&serde_json::json!({"path": path})), expected);
         }
     }
 

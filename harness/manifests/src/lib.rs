@@ -399,6 +399,11 @@ pub fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value>
     object[key].as_array().into_iter().flatten()
 }
 
+/// An owned copy of the [`entries`] of a map.
+pub fn labels(map: &Value) -> selector::Labels {
+    entries(map).map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+}
+
 /// The entries of a map whose values are text, such as labels; empty if the map is absent.
 pub fn entries(map: &Value) -> impl Iterator<Item = (&str, &str)> {
     map.as_object().into_iter().flatten().filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)))

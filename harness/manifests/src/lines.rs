@@ -110,14 +110,13 @@ impl Outline {
 pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
     let candidates = candidates(sources, field);
     let line = |source: &Source, number| Line { file: source.file.clone(), number };
-    let found = candidates.iter().map(|(source, document)| (*source, document, follow(document, field)));
-    let found: Vec<_> = found.collect();
-    if let Some((source, _, FieldLine { number, .. })) = found.iter().find(|(.., field_line)| field_line.is_exact) {
+    let found: Vec<_> = candidates.iter().map(|(source, document)| (*source, follow(document, field))).collect();
+    if let Some((source, FieldLine { number, .. })) = found.iter().find(|(.., field_line)| field_line.is_exact) {
         return Some(line(source, *number));
     }
     let mut patches = sources.iter().filter(|source| source.has_patches);
     let in_patch = patches.find_map(|source| Some(line(source, line_in_patch(&source.text, field)?)));
-    in_patch.or_else(|| found.last().map(|(source, _, FieldLine { number, .. })| line(source, *number)))
+    in_patch.or_else(|| found.last().map(|(source, FieldLine { number, .. })| line(source, *number)))
 }
 
 /// Returns the YAML documents that best match the object to which the field belongs. Returns none if the match is
@@ -221,10 +220,7 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
     let is_as_rendered = |value: &String| {
         written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written))
     };
-    match field.value.as_ref().is_none_or(is_as_rendered) {
-        true => FieldLine { number, is_exact: has_last_key },
-        false => FieldLine { number, is_exact: false },
-    }
+    FieldLine { number, is_exact: has_last_key && field.value.as_ref().is_none_or(is_as_rendered) }
 }
 
 /// Returns the index of the first line after the YAML block that begins at `start`, which is a key or a list item. If

@@ -68,10 +68,6 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn manifest(object: Value) -> Manifest {
-        Manifest { object, file: "f".to_owned() }
-    }
-
     #[test]
     fn only_namespaced_objects_without_a_namespace_get_the_default() {
         let definition = |kind: &str, scope: &str| {
@@ -105,7 +101,7 @@ mod tests {
                 object["metadata"]["namespace"] = stated.into();
             }
             let definitions = [definition("Shop", "Namespaced"), definition("Region", "Cluster")];
-            let all = [object].into_iter().chain(definitions).map(manifest).collect();
+            let all = Manifest::rendered(&[&[object][..], &definitions].concat());
             let placed = with_default_namespace(all, Some("shop"));
             assert_eq!(placed[0].stated_namespace(), expected, "{version} {kind} {stated:?}");
             assert!(placed[1..].iter().all(|definition| definition.stated_namespace().is_none()));
@@ -120,7 +116,7 @@ mod tests {
             "metadata": {"name": "web"},
             "subjects": [{"kind": "ServiceAccount", "name": "web"}],
         });
-        let placed = with_default_namespace(vec![manifest(binding.clone())], Some("shop"));
+        let placed = with_default_namespace(Manifest::rendered(std::slice::from_ref(&binding)), Some("shop"));
         assert_eq!(placed[0].object["subjects"], binding["subjects"]);
     }
 }

@@ -122,18 +122,17 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    fn workload(name: &str, kind: &str, replicas: u32, pod: Value) -> Value {
+        let template = json!({"metadata": {"labels": {"app": name}}, "spec": pod});
+        json!({"kind": kind, "metadata": {"name": name}, "spec": {"replicas": replicas, "template": template}})
+    }
+
     #[test]
     fn anti_affinity_needs_one_node_per_pod_plus_a_spare() {
         let set = |replicas: u32, app: &str, key: &str| {
             let rule = json!({"topologyKey": key, "labelSelector": {"matchLabels": {"app": app}}});
             let affinity = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [rule]}});
-            let template =
-                json!({"metadata": {"labels": {"app": "db"}}, "spec": {"affinity": affinity, "containers": []}});
-            json!({
-                "kind": "StatefulSet",
-                "metadata": {"name": "db"},
-                "spec": {"replicas": replicas, "template": template},
-            })
+            workload("db", "StatefulSet", replicas, json!({"affinity": affinity, "containers": []}))
         };
         for (object, nodes) in [
             (set(5, "db", "kubernetes.io/hostname"), 6),
@@ -161,10 +160,7 @@ mod tests {
             let mut constraint = json!({"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule",
                 "labelSelector": {"matchLabels": {"app": "web"}}});
             constraint[key] = value;
-            let spec = json!({"topologySpreadConstraints": [constraint]});
-            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": spec});
-            let spec = json!({"replicas": replicas, "template": template});
-            let object = json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
+            let object = workload("web", "Deployment", replicas, json!({"topologySpreadConstraints": [constraint]}));
             assert_eq!(nodes_needed(&[object]), nodes, "{replicas}: {constraint}");
         }
     }
@@ -173,8 +169,7 @@ mod tests {
     fn pods_with_the_same_host_port_need_separate_nodes() {
         let workload = |name: &str, kind: &str, replicas: u32, port: Value| {
             let spec = json!({"hostNetwork": port.get("hostPort").is_none(), "containers": [{"ports": [port]}]});
-            let template = json!({"metadata": {"labels": {"app": name}}, "spec": spec});
-            json!({"kind": kind, "metadata": {"name": name}, "spec": {"replicas": replicas, "template": template}})
+            workload(name, kind, replicas, spec)
         };
         let objects = [
             workload("a", "Deployment", 3, json!({"hostPort": 9000, "containerPort": 1})),
@@ -188,10 +183,8 @@ mod tests {
     #[test]
     fn large_requests_need_more_nodes() {
         for (replicas, cpu, nodes) in [(6, "3", 3), (12, "3", 7), (100, "10m", 3), (12, "32", 3)] {
-            let spec = serde_json::json!({"containers": [{"resources": {"requests": {"cpu": cpu}}}]});
-            let template = serde_json::json!({"metadata": {"labels": {"app": "web"}}, "spec": spec});
-            let spec = serde_json::json!({"replicas": replicas, "template": template});
-            let object = serde_json::json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
+            let pod = json!({"containers": [{"resources": {"requests": {"cpu": cpu}}}]});
+            let object = workload("web", "Deployment", replicas, pod);
             assert_eq!(nodes_needed(&[object]), nodes, "{replicas} of {cpu}");
         }
     }

@@ -6,18 +6,11 @@ use super::pod_template::Place;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Well-known node labels that every cluster has, or that identify a node or its location.
-const KNOWN: [&str; 6] = [
-    "beta.kubernetes.io/os",
-    "kubernetes.io/hostname",
-    "kubernetes.io/os",
-    "node-role.kubernetes.io/control-plane",
-    "topology.kubernetes.io/region",
-    "topology.kubernetes.io/zone",
-];
+/// Well-known node labels that every cluster has.
+const KNOWN: [&str; 3] = ["beta.kubernetes.io/os", "kubernetes.io/os", "node-role.kubernetes.io/control-plane"];
 
-/// The labels in `KNOWN` that identify a node or its location. A constraint on one of them can be met only if its
-/// values are names that an embedded cluster uses, such as `node-1` or `zone-1`.
+/// The labels that identify a node or its location. A constraint on one of them can be met only if its values are names
+/// that an embedded cluster uses, such as `node-1` or `zone-1`.
 const LOCATION_LABELS: [&str; 3] =
     ["kubernetes.io/hostname", "topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 

@@ -60,10 +60,8 @@ pub fn may_create(
 /// resource explicitly: `*` does not count.
 pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), resource: &str) -> bool {
     let roles = bindings(manifests, namespace, account).into_iter().filter_map(|binding| role(manifests, binding));
-    roles.flat_map(|role| list(role, "rules")).any(|rule| {
-        list(rule, "resources").any(|listed| listed == resource)
-            && list(rule, "verbs").any(|verb| verb == "watch" || verb == "*")
-    })
+    let mut rules = roles.flat_map(|role| list(role, "rules"));
+    rules.any(|rule| list(rule, "resources").any(|listed| listed == resource) && covers(rule, "verbs", &["watch"]))
 }
 
 /// Whether one of the account's RBAC rules lists exactly `group` under `apiGroups`. Pass `*` to look for a wildcard
@@ -88,12 +86,9 @@ pub(super) fn may_use(
     verbs: &[&str],
     resources: &[&str],
 ) -> bool {
-    let has = |rule: &Value, key: &str, wanted: &[&str]| {
-        list(rule, key).filter_map(Value::as_str).any(|word| word == "*" || wanted.contains(&word))
-    };
     let is_limited = |name: &str| name == "view" || name.starts_with("system:") || name.ends_with("-reader");
     bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {
-        Some(role) => list(role, "rules").any(|rule| has(rule, "verbs", verbs) && has(rule, "resources", resources)),
+        Some(role) => rules_for(role, verbs, resources).next().is_some(),
         None => !binding.object["roleRef"]["name"].as_str().is_some_and(is_limited),
     })
 }
@@ -110,10 +105,18 @@ pub fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Val
     found.object["aggregationRule"].is_null().then_some(&found.object)
 }
 
+/// The rules of a Role or ClusterRole that allow one of `verbs` on one of `resources`.
+pub fn rules_for<'a>(role: &'a Value, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
+    list(role, "rules").filter(move |rule| covers(rule, "verbs", verbs) && covers(rule, "resources", resources))
+}
+
+/// Whether a rule's list `key`, such as `verbs`, has `*` or one of the `wanted` words.
+pub fn covers(rule: &Value, key: &str, wanted: &[&str]) -> bool {
+    list(rule, key).filter_map(Value::as_str).any(|word| word == "*" || wanted.contains(&word))
+}
+
 fn allows(rule: &Value, resource: &str) -> bool {
-    let has = |key: &str, wanted: &[&str]| {
-        list(rule, key).filter_map(Value::as_str).any(|word| word == "*" || wanted.contains(&word))
-    };
+    let has = |key: &str, wanted: &[&str]| covers(rule, key, wanted);
     // An account that can write a custom resource may cause an operator to create the object.
     let is_custom = || list(rule, "apiGroups").filter_map(Value::as_str).any(|group| !is_of_kubernetes(group));
     (has("verbs", &["create", "update", "patch"]) && (has("resources", &[resource]) || is_custom()))

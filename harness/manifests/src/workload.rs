@@ -152,33 +152,17 @@ impl<'a> Workload<'a> {
         }
     }
 
+    fn probes(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
+        self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]))
+    }
+
     pub fn probed_ports(&self) -> impl Iterator<Item = u16> {
-        let probes = self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]));
-        probes.filter_map(|probe| self.port_of_probe(probe))
+        self.probes().filter_map(|probe| self.port_of_probe(probe))
     }
 
-    /// The path of the plain HTTP probe on a port. It begins with a slash.
-    pub fn http_path(&self, port: u16) -> Option<String> {
-        let probes =
-            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
-        let mut on_port = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
-        on_port.next().map(probed_path)
-    }
-
-    /// The path of the HTTPS probe on a port, ignoring probes of other hosts.
-    pub fn https_path(&self, port: u16) -> Option<String> {
-        let probes =
-            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
-        let https_probes = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
-        let mut on_port = https_probes.filter(|get| self.port(&get["port"]) == Some(port));
-        on_port.next().map(probed_path)
-    }
-
-    /// Whether the workload has a gRPC probe on a port.
-    pub fn speaks_grpc(&self, port: u16) -> bool {
-        let mut probes =
-            self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["grpc"]));
-        probes.any(|grpc| self.port(&grpc["port"]) == Some(port))
+    /// The probes' actions of one kind, such as `httpGet`, on a port.
+    pub(super) fn probes_on(&self, action: &str, port: u16) -> impl Iterator<Item = &'a Value> {
+        self.probes().map(move |probe| &probe[action]).filter(move |action| self.port(&action["port"]) == Some(port))
     }
 
     /// The port of a probe; `None` for an exec probe.
@@ -270,22 +254,4 @@ pub fn container_ports(container: &Value) -> impl Iterator<Item = (String, u16)>
         let number = u16::try_from(port["containerPort"].as_u64()?).ok()?;
         Some((port["name"].as_str().map_or_else(|| format!("port-{number}"), str::to_owned), number))
     })
-}
-
-/// Returns the path of an `httpGet` probe. A missing leading slash is added, as the kubelet does.
-fn probed_path(get: &Value) -> String {
-    let path = get["path"].as_str().unwrap_or_default();
-    format!("/{}", path.strip_prefix('/').unwrap_or(path))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_path_of_a_probe_begins_with_one_slash() {
-        for (path, expected) in [(Some("/up"), "/up"), (Some("rest/up"), "/rest/up"), (Some(""), "/"), (None, "/")] {
-            assert_eq!(probed_path(&serde_json::json!({"path": path})), expected);
-        }
-    }
 }

@@ -67,8 +67,7 @@ fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
 fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> {
     let is_targeted = |name: &&str| {
         let declared = manifests.by_kind("Namespace").filter(|namespace| namespace.name() == *name);
-        let labels = declared.flat_map(|namespace| entries(&namespace.object["metadata"]["labels"]));
-        let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+        let labels = declared.flat_map(|namespace| crate::entries(&namespace.object["metadata"]["labels"]));
         let labels: BTreeMap<&str, &str> = labels.chain([("kubernetes.io/metadata.name", *name)]).collect();
         let mut selectors = list(spec, "namespaceSelectors").chain([&spec["namespaceSelector"]]);
         list(spec, "namespaces").any(|listed| listed == *name)

@@ -91,8 +91,8 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
 /// The document itself, or the items of a `List`. Items of a typed list inherit its kind and API version.
 fn listed(mut document: Value) -> Vec<Value> {
     let kind = document["kind"].as_str().and_then(|kind| kind.strip_suffix("List")).map(str::to_owned);
-    let is_empty = kind.as_deref() == Some("") && document["items"].is_null();
     let Some(kind) = kind else { return vec![document] };
+    let is_empty = kind.is_empty() && document["items"].is_null();
     if !(document["items"].is_array() || is_empty) {
         return vec![document];
     }

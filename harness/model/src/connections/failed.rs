@@ -2,6 +2,7 @@
 //! it, and it cannot succeed.
 
 use super::declared::{self, CallBlocked, NoServicePort};
+use super::policies::has_plugin_policies;
 use super::{Edge, Graph, Peer};
 use gauntlet_findings::finding::{Finding, by_name};
 use gauntlet_findings::findings;
@@ -17,11 +18,7 @@ findings! {
 /// caller's settings. A failure counts only if the manifests also show an obstacle to the call, since otherwise the
 /// failure may be specific to this cluster.
 pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer, Finding)> {
-    // Gauntlet does not evaluate a network plugin's own kinds of policy, and such a policy may allow a call.
-    let has_plugin_policies = manifests
-        .all
-        .iter()
-        .any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io");
+    let has_plugin_policies = has_plugin_policies(manifests);
     let is_certain =
         |obstacle: &Finding| obstacle.is::<NoServicePort>() || (obstacle.is::<CallBlocked>() && !has_plugin_policies);
     let declared_graph = declared::graph(manifests);

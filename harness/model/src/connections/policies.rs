@@ -5,9 +5,9 @@ mod tests;
 
 use crate::connections::effect::{ConnectionEnd, Effect, PolicyEffect};
 use crate::contract::network::Protocol;
-use gauntlet_manifests::list;
 use gauntlet_manifests::selector::{LabelSelector, Labels, SelectorIndex, selects};
 use gauntlet_manifests::workload::Workload;
+use gauntlet_manifests::{Manifests, labels, list};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -28,12 +28,8 @@ pub struct Subject {
 impl Subject {
     pub fn from_pod(pod: &impl Serialize) -> Self {
         let pod = json!(pod);
-        let containers = list(&pod["spec"], "containers").chain(list(&pod["spec"], "initContainers"));
-        Self {
-            namespace: namespace(&pod).to_owned(),
-            labels: labels(&pod),
-            ports: containers.flat_map(named_ports).collect(),
-        }
+        let labels = labels(&pod["metadata"]["labels"]);
+        Self { namespace: namespace(&pod).to_owned(), labels, ports: named_ports(&pod["spec"]) }
     }
 
     /// The pods of the cluster's DNS, as most clusters have them.
@@ -44,10 +40,11 @@ impl Subject {
     }
 }
 
-fn named_ports(container: &Value) -> impl Iterator<Item = (String, u16)> {
+fn named_ports(spec: &Value) -> BTreeMap<String, u16> {
     let named =
         |port: &Value| Some((port["name"].as_str()?.to_owned(), port["containerPort"].as_u64()?.try_into().ok()?));
-    list(container, "ports").filter_map(named)
+    let containers = list(spec, "containers").chain(list(spec, "initContainers"));
+    containers.flat_map(|container| list(container, "ports")).filter_map(named).collect()
 }
 
 /// One end of a connection. Both fields are `None` if the end is not a pod and its address is unknown. The API server
@@ -70,7 +67,7 @@ impl End {
         let pod = Subject {
             namespace: workload.namespace.to_owned(),
             labels: labels.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-            ports: list(spec, "containers").chain(list(spec, "initContainers")).flat_map(named_ports).collect(),
+            ports: named_ports(spec),
         };
         Self { pod: (spec["hostNetwork"] != true).then_some(pod), address: None }
     }
@@ -93,7 +90,7 @@ impl Policies {
         let mut namespaces = BTreeMap::from([("kube-system".to_owned(), Labels::new())]);
         for object in objects {
             if object["kind"] == "Namespace" {
-                namespaces.insert(name(object), labels(object));
+                namespaces.insert(name(object), labels(&object["metadata"]["labels"]));
             } else if object["kind"] == "NetworkPolicy" && object["apiVersion"] == "networking.k8s.io/v1" {
                 items.push(object.clone());
             }
@@ -206,9 +203,11 @@ fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or("default")
 }
 
-fn labels(object: &Value) -> Labels {
-    let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
-    labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect()
+/// Whether the manifests have a network plugin's own kind of policy. Gauntlet does not evaluate such a policy, and it
+/// may allow a call.
+pub(crate) fn has_plugin_policies(manifests: &Manifests<'_>) -> bool {
+    let kinds = manifests.kinds().filter(|kind| kind.ends_with("NetworkPolicy"));
+    kinds.flat_map(|kind| manifests.by_kind(kind)).any(|policy| policy.group() != "networking.k8s.io")
 }
 
 /// Whether the policy applies to this end of a connection: egress rules apply to the source, and ingress rules to the

@@ -176,6 +176,8 @@ impl Rule {
     }
 }
 
+type Column = fn(&Rule) -> &[Ref];
+
 /// How the rules of one end treat a connection.
 enum End<'a> {
     Listed(&'a str),
@@ -185,32 +187,24 @@ enum End<'a> {
     Unrestricted,
 }
 
-/// One end of a connection. `party` is the workload or peer at this end. `rules` and `restricted` are the contract's
-/// egress settings for a source, and its ingress settings for a destination. `column` returns the matching field of a
-/// rule, `from` or `to`.
-struct Side<'a> {
-    rules: &'a [Rule],
-    restricted: &'a [Ref],
-    party: Option<&'a str>,
-    column: fn(&Rule) -> &[Ref],
-}
-
 impl Network {
-    fn end<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> End<'a> {
-        let covering = || side.rules.iter().filter(|rule| rule.covers(flow));
+    /// How one end treats a connection. `rules` are the egress rows for a source, and the ingress rows for a
+    /// destination. `column` returns the matching field of a rule, `from` or `to`.
+    fn end<'a>(&'a self, rules: &'a [Rule], is_restricted: bool, column: Column, flow: Flow<'_>) -> End<'a> {
+        let covering = || rules.iter().filter(|rule| rule.covers(flow));
         match covering().find(|rule| !rule.unconfirmed).or_else(|| covering().next()) {
             Some(rule) if rule.unconfirmed => End::Unconfirmed(&rule.reference),
             Some(rule) => End::Listed(&rule.reference),
-            None if !side.restricted.iter().any(|name| Some(name.value.as_str()) == side.party) => End::Unrestricted,
-            None => self.doubt(side, flow).map_or(End::NotListed, |rule| End::Unconfirmed(&rule.reference)),
+            None if !is_restricted => End::Unrestricted,
+            None => self.doubt(column, flow).map_or(End::NotListed, |rule| End::Unconfirmed(&rule.reference)),
         }
     }
 
     /// Finds an unconfirmed `open` row that covers the flow. Gauntlet generates such a row for a NetworkPolicy rule
     /// that it cannot interpret. That rule may allow the flow, so this end does not count as denying it. A row with
     /// `anywhere` at this end is ignored, because it stands for a rule of the other end.
-    fn doubt<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> Option<&'a Rule> {
-        let names_this_end = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
+    fn doubt(&self, column: Column, flow: Flow<'_>) -> Option<&Rule> {
+        let names_this_end = |rule: &Rule| !column(rule).iter().any(|name| name.value == ANYWHERE);
         self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && names_this_end(rule))
     }
 
@@ -245,12 +239,10 @@ impl Network {
         if let Some(peer) = self.peers.iter().filter(|peer| peer.unconfirmed).find(is_party) {
             return Expected::Open(format!("unconfirmed: the peer {}", peer.name.value));
         }
-        let rules = &self.egress;
-        let restricted = &self.restricted_egress;
-        let egress_end = self.end(&Side { rules, restricted, party: flow.from, column: |rule| &rule.from }, flow);
-        let rules = &self.ingress;
-        let restricted = &self.restricted_ingress;
-        let ingress_end = self.end(&Side { rules, restricted, party: flow.to, column: |rule| &rule.to }, flow);
+        let restricts_egress = flow.from.is_some_and(|from| self.restricts_egress(from));
+        let egress_end = self.end(&self.egress, restricts_egress, |rule| &rule.from, flow);
+        let restricts_ingress = flow.to.is_some_and(|to| self.restricts_ingress(to));
+        let ingress_end = self.end(&self.ingress, restricts_ingress, |rule| &rule.to, flow);
         let from = flow.from.unwrap_or("a stranger");
         let to = flow.to.unwrap_or("a stranger");
         match (egress_end, ingress_end) {

@@ -176,14 +176,6 @@ pub enum NearestProgram {
     RedisForDragonfly,
 }
 
-impl NearestProgram {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::RedisForDragonfly => "a real Redis, which speaks the same protocol",
-        }
-    }
-}
-
 /// A role in processing jobs that a listener stub ([`ImageSource::Listener`]) can take. Jobs are stored in the system's
 /// PostgreSQL. Each variant holds the name of the container's environment variable that has the PostgreSQL URL. If the
 /// URL is split over several variables, the variant holds a URL template with `{NAME}` for each variable.
@@ -270,7 +262,9 @@ impl Image {
                 let all: Vec<String> = answers.into_iter().chain(does.into_iter().map(str::to_owned)).collect();
                 Some(format!("a stub that {}", all.join(" and ")))
             }
-            ImageSource::Nearest(program) => Some(program.as_str().to_owned()),
+            ImageSource::Nearest(NearestProgram::RedisForDragonfly) => {
+                Some("a real Redis, which speaks the same protocol".to_owned())
+            }
             ImageSource::Image(_) | ImageSource::Program => None,
         }
     }

@@ -1,13 +1,13 @@
 //! NetworkPolicies that admit nobody: their peers have labels that no pod has, or they have no rule at all.
 
 use super::creators::Wanted;
-use super::policies::{admits, is_specific};
+use super::policies::{admits, is_specific, namespace_of};
 use super::selectors::{is_misspelt, nearly_selects};
 use super::{Lint, Pods, Problem};
 use gauntlet_findings::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_findings::findings;
 use gauntlet_manifests::{Manifest, entries, is_tcp, list, target_port};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 findings! {
     AdmitsNobody { workload: String, port: Option<u64>, peers: Vec<String> } = "admits-nobody" => format!(
@@ -18,8 +18,6 @@ findings! {
     Isolated { client: String } = "service-isolated"
         => format!("{client} sends traffic to it, but the NetworkPolicies of its pods deny all ingress");
 }
-
-const NAMESPACE_NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// Reports a policy whose peers match no pod. This is a warning, since other manifests may define the peers. It is an
 /// error if the peers' labels are a misspelling of labels in these manifests.
@@ -43,10 +41,9 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Buil
 /// Reports a Service whose pods are isolated by policies without any ingress rule. This is only a warning, since the
 /// platform often supplies the policy that admits the ingress controller.
 pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
-    let selector = json!({"matchLabels": service.object["spec"]["selector"]});
-    let pods = lint.selected(service.namespace(), &selector);
+    let pods = lint.behind(service);
     let is_isolated = pods.iter().all(|pods| lint.ingress_rules(pods).is_some_and(|rules| rules.is_empty()));
-    if pods.is_empty() || !is_specific(&selector) || !is_isolated || lint.has_other_policies() {
+    if pods.is_empty() || !is_isolated || lint.has_other_policies() {
         return vec![];
     }
     let problem = lint.forwarder(service, None).map(|client| Problem::warning("", Isolated { client }));
@@ -89,13 +86,7 @@ fn matches_no_pod(lint: &Lint<'_, '_>, namespace: &str, rule: &Value) -> bool {
 /// namespace is a misspelling of one in these manifests.
 fn is_absent_peer(lint: &Lint<'_, '_>, policy_namespace: &str, peer: &Value) -> bool {
     let selector = &peer["podSelector"];
-    let namespace_selector = &peer["namespaceSelector"];
-    let namespace = if namespace_selector.is_null() {
-        Some(policy_namespace)
-    } else {
-        namespace_selector["matchLabels"][NAMESPACE_NAME_LABEL].as_str()
-    };
-    let Some(namespace) = namespace else { return false };
+    let Some(namespace) = namespace_of(peer, policy_namespace) else { return false };
     if !lint.pods.has_namespace(namespace) {
         return lint.pods.namespaces().any(|known| is_misspelt(namespace, known));
     }

@@ -9,7 +9,7 @@ use super::startup::LOOKUP;
 use super::{Creator, Lint, LintFinding, Problem};
 use crate::connections::declared::{CallBlocked, Calls, NoPodName, NoService, NoServicePort};
 use crate::connections::effect::{ConnectionEnd, Effect};
-use crate::connections::policies::End;
+use crate::connections::policies::{End, has_plugin_policies};
 use crate::connections::{Edge, Peer};
 use crate::contract::network::Protocol;
 use gauntlet_findings::built_in_check::{ANSWERS, REFERS};
@@ -39,10 +39,8 @@ impl<'a> Doubts<'a> {
             let mut peers = rules.flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
             peers.any(|peer| !peer["namespaceSelector"].is_null())
         };
-        let kinds = manifests.kinds().filter(|kind| kind.ends_with("NetworkPolicy"));
-        let mut all_policies = kinds.flat_map(|kind| manifests.by_kind(kind));
         Self {
-            has_other_policies: all_policies.any(|policy| policy.group() != "networking.k8s.io"),
+            has_other_policies: has_plugin_policies(manifests),
             by_pod: policies().filter(|policy| tells_pods_apart(policy)).map(Manifest::namespace).collect(),
             by_namespace: policies().filter(selects_namespaces).map(Manifest::namespace).collect(),
         }
@@ -57,10 +55,10 @@ impl<'a> Lint<'a, '_> {
         let mut found = Vec::new();
         for caller in &self.workloads {
             let peer = Peer::from_manifest(caller.manifest);
-            let edges: Vec<&Edge> = graph.edges_from(&peer).iter().collect();
+            let edges = graph.edges_from(&peer);
             let startup_edges = self.failing_at_start(&calls, caller);
             let is_not_needed_at_start =
-                |edge: &&&Edge| !startup_edges.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
+                |edge: &&Edge| !startup_edges.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
             for edge in &startup_edges {
                 let findings =
                     edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));

@@ -1,8 +1,9 @@
 //! Finds what may create an object that the manifests lack, such as an operator. A reference to a missing object is
 //! left unchecked only if such a creator could create an object of that kind, namespace and name.
 
-use super::{Lint, has_any, rules_for, siblings};
+use super::{Lint, siblings};
 use gauntlet_manifests::autoscaler::KEDA;
+use gauntlet_manifests::rights::{covers, rules_for};
 use gauntlet_manifests::{Manifest, Manifests, custom, list, nested};
 use serde::Serialize;
 use serde_json::Value;
@@ -81,10 +82,10 @@ impl<'w> Wanted<'w> {
 
     /// Whether the role allows creating this object, or a controller that would create it.
     fn is_allowed_by(&self, role: &Manifest) -> bool {
-        self.resources().iter().any(|(group, resources)| {
-            let resources = [resources, &["*"][..]].concat();
-            rules_for(role, &["*", "create"], &resources).any(|rule| has_any(rule, "apiGroups", &["*", group]))
-        })
+        ["Role", "ClusterRole"].contains(&role.kind())
+            && self.resources().iter().any(|(group, resources)| {
+                rules_for(&role.object, &["create"], resources).any(|rule| covers(rule, "apiGroups", &[group]))
+            })
     }
 
     /// Whether the operator of a custom resource may create this object. Operators name and label their objects after
@@ -117,7 +118,7 @@ fn has(value: &Value, text: &str) -> bool {
 /// The RoleBindings, then the ClusterRoleBindings, whose role may allow to create something.
 pub(super) fn creating_bindings<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     let roles = manifests.by_kind("Role").chain(manifests.by_kind("ClusterRole"));
-    let creates = |role: &&Manifest| list(&role.object, "rules").any(|rule| has_any(rule, "verbs", &["*", "create"]));
+    let creates = |role: &&Manifest| list(&role.object, "rules").any(|rule| covers(rule, "verbs", &["create"]));
     let names: BTreeSet<&str> = roles.filter(creates).map(Manifest::name).collect();
     let bindings = manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding"));
     bindings

@@ -4,7 +4,7 @@
 //! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate must get, create and update a
 //! Lease.
 
-use super::{Lint, Problem, has_any};
+use super::{Lint, Problem};
 use gauntlet_findings::built_in_check::{BuiltInCheck, STARTS};
 use gauntlet_findings::{findings, words};
 use gauntlet_manifests::container::Container;
@@ -158,5 +158,5 @@ fn grants(lint: &Lint<'_, '_>, binding: &Manifest, verb: &str, group: &str, reso
     let wanted = [("verbs", verb), ("apiGroups", group), ("resources", resource)];
     // A rule with `resourceNames` never allows `create`.
     let mut rules = list(role, "rules").filter(|rule| verb != "create" || list(rule, "resourceNames").next().is_none());
-    rules.any(|rule| wanted.iter().all(|(key, word)| has_any(rule, key, &["*", word])))
+    rules.any(|rule| wanted.iter().all(|(key, word)| rights::covers(rule, key, &[word])))
 }

@@ -69,7 +69,7 @@ use gauntlet_findings::{Error, findings};
 use gauntlet_manifests::admission::{Answers, WITHOUT_NAME};
 use gauntlet_manifests::secret_source::{self, SecretSource};
 use gauntlet_manifests::workload::Workload;
-use gauntlet_manifests::{Manifest, Manifests, absent, grouped, is_of_kubernetes, list};
+use gauntlet_manifests::{Manifest, Manifests, absent, grouped, is_of_kubernetes};
 use pods::{AllPods, Pods};
 use serde::Serialize;
 use serde_json::Value;
@@ -187,10 +187,6 @@ impl Problem {
     fn unless(self, creator: Option<Creator>) -> Self {
         let Some(creator) = creator else { return self };
         Self { kind: Finding::from(Unchecked { finding: self.kind, creator }), ..self }
-    }
-
-    fn order(&self, other: &Self) -> std::cmp::Ordering {
-        (&self.kind.message, &self.about).cmp(&(&other.kind.message, &other.about))
     }
 
     /// Whether the problem is an error that nothing outside the manifests can resolve.
@@ -318,6 +314,13 @@ fn is_idle(workload: &Workload<'_>) -> bool {
         || (workload.stated_replicas() == 0 && workload.scaled_from.is_none())
 }
 
+/// Sorts problems by their messages, and drops repeated ones.
+fn distinct(mut problems: Vec<Problem>) -> impl Iterator<Item = Problem> {
+    problems.sort_unstable_by(|one, other| (&one.kind.message, &one.about).cmp(&(&other.kind.message, &other.about)));
+    problems.dedup();
+    problems.into_iter()
+}
+
 fn located(manifest: &Manifest, problems: Vec<(BuiltInCheck, Problem)>) -> impl Iterator<Item = LintFinding<'_>> {
     problems.into_iter().map(move |(breaks, problem)| LintFinding { breaks, manifest, problem })
 }
@@ -341,20 +344,9 @@ pub fn closed_services<'a>(manifests: &Manifests<'a>) -> Vec<(&'a Manifest, Find
     manifests.by_kind("Service").filter_map(closed).collect()
 }
 
-/// The RBAC rules of a Role or ClusterRole that allow one of `verbs` on one of `resources`. Other kinds have none.
-fn rules_for<'a>(role: &'a Manifest, verbs: &'a [&str], resources: &'a [&str]) -> impl Iterator<Item = &'a Value> {
-    let is_role = ["Role", "ClusterRole"].contains(&role.kind());
-    let is_for = move |rule: &&Value| has_any(rule, "resources", resources) && has_any(rule, "verbs", verbs);
-    list(&role.object, "rules").filter(move |rule| is_role && is_for(rule))
-}
-
 /// Whether `name` equals `other`, or starts with `other` and a hyphen. For example, `db-primary` is named after `db`.
 fn is_named_after(name: &str, other: &str) -> bool {
     name.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
-}
-
-fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
-    list(rule, key).any(|listed| any.iter().any(|known| *listed == **known))
 }
 
 /// A lint rule: returns the problems of one object, each with the built-in check that it fails.

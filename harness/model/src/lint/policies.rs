@@ -2,13 +2,13 @@
 
 use super::causes::Cause;
 use super::creators::Wanted;
-use super::{Creator, Lint, Pods, Problem};
+use super::{Creator, Lint, Pods, Problem, distinct};
 use gauntlet_findings::built_in_check::{ANSWERS, BuiltInCheck, REFERS};
 use gauntlet_findings::finding::Finding;
 use gauntlet_findings::findings;
 use gauntlet_manifests::pod_template::service_account;
 use gauntlet_manifests::selector::{selects, service_selects};
-use gauntlet_manifests::{Manifest, list, protocol, target_port};
+use gauntlet_manifests::{Manifest, list, protocol, rights, target_port};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,6 +61,12 @@ impl<'a> Lint<'a, '_> {
         let mut problems = self.ports_of_services(policy, &pods);
         problems.extend(self.unknown_ports(policy, &pods));
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
+    }
+
+    /// The pods that a Service selects; none if it has no selector.
+    pub(super) fn behind(&self, service: &Manifest) -> Vec<&Pods<'a>> {
+        let selector = json!({"matchLabels": service.object["spec"]["selector"]});
+        if is_specific(&selector) { self.selected(service.namespace(), &selector) } else { vec![] }
     }
 
     /// The ports of the Services in front of these pods.
@@ -129,25 +135,17 @@ impl<'a> Lint<'a, '_> {
             let allows_none = unknown.len() == list(rule, "ports").count();
             problems.extend(unknown.map(|name| problem(name).error_if(allows_none)));
         }
-        problems.sort_unstable_by(Problem::order);
-        problems.dedup();
-        problems
+        distinct(problems).collect()
     }
 
     /// Returns the pods that an egress rule selects as destinations, and the [`Creator`] that may add more such pods at
     /// run time. Returns `None` if the rule may be meant for pods that are not in the manifests.
     fn peers(&self, namespace: &str, rule: &Value) -> Option<(Vec<&Pods<'a>>, Option<Creator>)> {
-        const NAME: &str = "kubernetes.io/metadata.name";
         let mut peers = Vec::new();
         let mut creator = None;
         for peer in list(rule, "to") {
             let selector = &peer["podSelector"];
-            let namespace_selector = &peer["namespaceSelector"];
-            let namespace = if namespace_selector.is_null() {
-                namespace
-            } else {
-                namespace_selector["matchLabels"][NAME].as_str()?
-            };
+            let namespace = namespace_of(peer, namespace)?;
             let pods = self.selected(namespace, selector);
             if pods.is_empty() || !is_specific(selector) {
                 return None;
@@ -161,11 +159,8 @@ impl<'a> Lint<'a, '_> {
     /// Reports a Service that NetworkPolicies block. Reports nothing if one of those policies has an error of its own,
     /// since that error is reported instead.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
-        let selector = json!({"matchLabels": service.object["spec"]["selector"]});
-        let pods = self.selected(service.namespace(), &selector);
-        let Some(first) = pods.first().filter(|_| is_specific(&selector) && !self.has_other_policies()) else {
-            return vec![];
-        };
+        let pods = self.behind(service);
+        let Some(first) = pods.first().filter(|_| !self.has_other_policies()) else { return vec![] };
         let is_blocked = |port: &&Value| pods.iter().all(|workload| self.blocks_port(workload, port));
         let blocked: Vec<&Value> = list(&service.object["spec"], "ports").filter(is_blocked).collect();
         let policies = self.manifests.selecting("NetworkPolicy", service.namespace(), [&first.labels]);
@@ -228,8 +223,7 @@ impl<'a> Lint<'a, '_> {
     /// Returns the ports of a Service on which the NetworkPolicies allow no traffic to any of its pods.
     pub(super) fn closed_ports(&self, service: &Manifest) -> Vec<u64> {
         let spec = &service.object["spec"];
-        let selector = json!({"matchLabels": spec["selector"]});
-        let pods = if is_specific(&selector) { self.selected(service.namespace(), &selector) } else { vec![] };
+        let pods = self.behind(service);
         let has_peers = |rule: &Value| self.has_peers(service.namespace(), rule);
         let is_closed =
             |port: &&Value| !pods.is_empty() && pods.iter().all(|pods| self.is_closed(pods, port, &has_peers));
@@ -310,10 +304,10 @@ impl<'a> Lint<'a, '_> {
         let account_bindings = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
         account_bindings.map(|binding| &binding.object["roleRef"]).any(|role_ref| {
             let [kind, name] = ["kind", "name"].map(|key| role_ref[key].as_str().unwrap_or_default());
-            let roles = self.manifests.named(kind, name);
-            let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
+            let roles = self.manifests.named(kind, name).filter(|_| ["Role", "ClusterRole"].contains(&kind));
+            let mut rules = roles.flat_map(|role| rights::rules_for(&role.object, &["patch", "update"], &["pods"]));
             let is_built_in = ["edit", "admin", "cluster-admin"].iter().any(|name| role_ref["name"] == *name);
-            is_built_in || rules.any(|rule| super::has_any(rule, "apiGroups", &["*", ""]))
+            is_built_in || rules.any(|rule| rights::covers(rule, "apiGroups", &[""]))
         })
     }
 
@@ -345,6 +339,14 @@ impl<'a> Lint<'a, '_> {
         let labels = selector["matchLabels"].as_object().into_iter().flatten().map(|(key, _)| key.as_str());
         let expressions = list(selector, "matchExpressions").filter_map(|expression| expression["key"].as_str());
         labels.chain(expressions).any(is_foreign)
+    }
+}
+
+/// The namespace in which a policy's peer selects pods; `None` if the peer does not select it by its name.
+pub(super) fn namespace_of<'a>(peer: &'a Value, policy_namespace: &'a str) -> Option<&'a str> {
+    match &peer["namespaceSelector"] {
+        Value::Null => Some(policy_namespace),
+        selector => selector["matchLabels"]["kubernetes.io/metadata.name"].as_str(),
     }
 }
 

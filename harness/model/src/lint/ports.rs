@@ -2,10 +2,10 @@
 
 use super::Problem;
 use gauntlet_findings::built_in_check::{BuiltInCheck, REFERS, STARTS};
-use gauntlet_findings::finding::Finding;
 use gauntlet_findings::findings;
 use gauntlet_manifests::list;
 use gauntlet_manifests::workload::{PROBES, Workload};
+use serde_json::Value;
 
 findings! {
     MissingProbedPort { probe: String, container: String, port: String } = "missing-probed-port"
@@ -21,15 +21,9 @@ pub(super) fn probes(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
         for kind in PROBES {
             let probe = &container[kind];
             let port = probe["httpGet"]["port"].as_str().or_else(|| probe["tcpSocket"]["port"].as_str());
-            let port = port.filter(|name| name.parse::<u16>().is_err());
-            if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
-                let container_name = container["name"].as_str().unwrap_or_default();
-                let probe = kind.to_owned();
-                let container = container_name.to_owned();
-                let port = name.to_owned();
-                let finding = Finding::from(MissingProbedPort { probe, container, port });
-                found.push((STARTS, Problem::new(format!("{container_name} {kind}"), finding)));
-            }
+            let Some((container, port)) = undeclared(container, port) else { continue };
+            let about = format!("{container} {kind}");
+            found.push((STARTS, Problem::new(about, MissingProbedPort { probe: kind.to_owned(), container, port })));
         }
     }
     found
@@ -41,16 +35,17 @@ pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)
     for container in workload.all_containers() {
         for (kind, breaks) in [("postStart", STARTS), ("preStop", REFERS)] {
             let port = container["lifecycle"][kind]["httpGet"]["port"].as_str();
-            let port = port.filter(|name| name.parse::<u16>().is_err());
-            if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
-                let container_name = container["name"].as_str().unwrap_or_default();
-                let hook = kind.to_owned();
-                let container = container_name.to_owned();
-                let port = name.to_owned();
-                let finding = Finding::from(MissingHookPort { hook, container, port });
-                found.push((breaks, Problem::new(format!("{container_name} {kind}"), finding)));
-            }
+            let Some((container, port)) = undeclared(container, port) else { continue };
+            let about = format!("{container} {kind}");
+            found.push((breaks, Problem::new(about, MissingHookPort { hook: kind.to_owned(), container, port })));
         }
     }
     found
+}
+
+/// The names of the container and of the port, if `port` is a name that the container does not declare.
+fn undeclared(container: &Value, port: Option<&str>) -> Option<(String, String)> {
+    let name = port.filter(|name| name.parse::<u16>().is_err())?;
+    let is_declared = list(container, "ports").any(|port| port["name"] == name);
+    (!is_declared).then(|| (container["name"].as_str().unwrap_or_default().to_owned(), name.to_owned()))
 }

@@ -1,7 +1,7 @@
 //! Missing objects that pods, token Secrets and RoleBindings refer to.
 
 use super::causes::Cause;
-use super::{Lint, LintFinding, Problem, Reference};
+use super::{Lint, LintFinding, Problem, Reference, distinct};
 use gauntlet_findings::built_in_check::{BuiltInCheck, REFERS, STARTS};
 use gauntlet_findings::{findings, words};
 use gauntlet_manifests::pod_template::service_account;
@@ -72,10 +72,8 @@ impl<'a> Lint<'a, '_> {
         let account = account.filter(is_missing);
         let missing = |name: &str| self.missing(workload.manifest, Reference::Pods, "ServiceAccount", name);
         problems.extend(account.map(missing));
-        problems.sort_unstable_by(Problem::order);
-        problems.dedup();
         let finding = |problem| LintFinding { breaks: STARTS, manifest: workload.manifest, problem };
-        problems.into_iter().map(finding).collect()
+        distinct(problems).map(finding).collect()
     }
 
     /// Warns of a missing Secret if a Secret source, such as an ExternalSecret, has that name (or has it in its
@@ -130,11 +128,8 @@ impl<'a> Lint<'a, '_> {
         let Some(name) = missing else { return vec![] };
         // This is an error only if permissions are evidently lost: the intended role exists under another name or in
         // another scope, and nothing binds it.
-        let roles = self
-            .manifests
-            .by_kind("Role")
-            .filter(|role| role.namespace() == binding.namespace() || role.name() == name);
-        let mut intended_roles = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
+        let roles = self.manifests.in_namespace("Role", binding.namespace()).chain(self.manifests.named("Role", name));
+        let mut intended_roles = roles.chain(self.manifests.named("ClusterRole", name));
         let has_effect = intended_roles.any(|role| !self.is_bound(role))
             && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
         vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).error_if(has_effect))]

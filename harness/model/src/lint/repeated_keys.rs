@@ -5,7 +5,7 @@ use super::{LintFinding, Problem};
 use gauntlet_findings::built_in_check::ACCEPTED;
 use gauntlet_findings::findings;
 use gauntlet_manifests::pod_template::Place;
-use gauntlet_manifests::{Manifest, list};
+use gauntlet_manifests::{Manifest, list, protocol};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -39,8 +39,7 @@ fn repeated(pod: &Value) -> BTreeSet<String> {
             entries.push(format!("the variable {} of container {name}", text(variable, "name")));
         }
         for port in list(container, "ports") {
-            let protocol = port["protocol"].as_str().unwrap_or("TCP");
-            entries.push(format!("the port {}/{protocol} of container {name}", port["containerPort"]));
+            entries.push(format!("the port {}/{} of container {name}", port["containerPort"], protocol(port)));
         }
     }
     let mut seen = BTreeSet::new();

@@ -3,7 +3,7 @@
 use super::causes::Cause;
 use super::creators::Wanted;
 use super::selectors::is_misspelt;
-use super::{Lint, Pods, Problem, Reference, missing_port, nginx, refused_path};
+use super::{Lint, Pods, Problem, Reference, distinct, missing_port, nginx, refused_path};
 use gauntlet_findings::built_in_check::{BuiltInCheck, REFERS};
 use gauntlet_findings::findings;
 use gauntlet_manifests::{Manifest, list, target_port};
@@ -91,26 +91,25 @@ impl<'a> Lint<'a, '_> {
 
     pub(super) fn ingress(&self, ingress: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let spec = &ingress.object["spec"];
-        let paths = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths")).map(|path| &path["backend"]);
-        let all = list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths"));
+        let paths = || list(spec, "rules").flat_map(|rule| list(&rule["http"], "paths"));
         let refused = |path: &Value| {
             let finding = refused_path(ingress, path)?;
             Some(Problem::new(path["path"].as_str()?, finding))
         };
-        let mut problems: Vec<Problem> = all.filter_map(refused).collect();
+        let mut problems: Vec<Problem> = paths().filter_map(refused).collect();
         let same_routes = nginx::routes(ingress).into_iter().filter_map(|route| self.routes.get(&route));
         let others = same_routes.flat_map(|all| all.iter().take_while(|other| !std::ptr::eq(**other, ingress)));
         problems.extend(others.flat_map(|other| nginx::duplicate_paths(ingress, other)));
-        for backend in paths.chain([&spec["defaultBackend"]]).map(|backend| &backend["service"]) {
+        for backend in
+            paths().map(|path| &path["backend"]).chain([&spec["defaultBackend"]]).map(|backend| &backend["service"])
+        {
             // With the port name `use-annotation`, the AWS load balancer controller reads the backend from an
             // annotation, so no Service is needed.
             let is_annotated = backend["port"]["name"] == "use-annotation";
             let Some(name) = backend["name"].as_str().filter(|_| !is_annotated) else { continue };
             problems.extend(self.leads_nowhere(Some(ingress), ingress.namespace(), name, &backend["port"]));
         }
-        problems.sort_unstable_by(Problem::order);
-        problems.dedup();
-        problems.into_iter().map(|problem| (REFERS, problem)).collect()
+        distinct(problems).map(|problem| (REFERS, problem)).collect()
     }
 
     /// Checks the backends of a Gateway API route.

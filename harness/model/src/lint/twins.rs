@@ -7,9 +7,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_findings::built_in_check::ACCEPTED;
 use gauntlet_findings::findings;
 use gauntlet_manifests::namespace::CLUSTER_SCOPED;
-use gauntlet_manifests::{Manifest, is_of_kubernetes, sops};
+use gauntlet_manifests::{Manifest, grouped, is_of_kubernetes, sops};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 findings! {
     DefinedTwice { field: String, other_file: Option<String> } = "defined-twice" => {
@@ -58,11 +58,7 @@ pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
 }
 
 fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
-    let mut objects: BTreeMap<[&str; 4], Vec<&Manifest>> = BTreeMap::new();
-    for (id, manifest) in manifests.iter().filter_map(|manifest| Some((identity(manifest)?, manifest))) {
-        objects.entry(id).or_default().push(manifest);
-    }
-    objects.into_values()
+    grouped(manifests.iter().filter_map(|manifest| Some((identity(manifest)?, manifest)))).into_values()
 }
 
 fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {

@@ -1,11 +1,12 @@
 //! Volumes that pods cannot mount as requested.
 
 use super::causes::Cause;
-use super::{Lint, Problem};
+use super::{Lint, Problem, distinct};
 use gauntlet_findings::built_in_check::{BuiltInCheck, RESTARTS, STARTS};
 use gauntlet_findings::finding::Finding;
 use gauntlet_findings::findings;
 use gauntlet_manifests::list;
+use gauntlet_manifests::node_count::HOSTNAME;
 use gauntlet_manifests::workload::Workload;
 use serde_json::Value;
 
@@ -34,8 +35,6 @@ findings! {
 }
 
 const ONE_POD: &str = "ReadWriteOncePod";
-
-const HOST: &str = "kubernetes.io/hostname";
 
 impl<'a> Lint<'a, '_> {
     /// Reports replicas that must run on different nodes but share a ReadWriteOnce volume. Replicas that may run on the
@@ -98,10 +97,7 @@ impl<'a> Lint<'a, '_> {
                 .then(|| Problem::new(&about, finding()).caused_by(Cause::Missing(about.clone())))
         };
         let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
-        let mut problems: Vec<Problem> = mounts.filter_map(missing).collect();
-        problems.sort_unstable_by(Problem::order);
-        problems.dedup();
-        problems.into_iter().map(|problem| (STARTS, problem)).collect()
+        distinct(mounts.filter_map(missing).collect()).map(|problem| (STARTS, problem)).collect()
     }
 }
 
@@ -112,11 +108,11 @@ pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
     let mut node_expressions =
         list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
     spec["nodeName"].is_string()
-        || spec["nodeSelector"][HOST].is_string()
+        || spec["nodeSelector"][HOSTNAME].is_string()
         || node_expressions.any(|expression| {
-            expression["key"] == HOST && expression["operator"] == "In" && list(expression, "values").count() == 1
+            expression["key"] == HOSTNAME && expression["operator"] == "In" && list(expression, "values").count() == 1
         })
-        || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
+        || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOSTNAME)
 }
 
 /// Whether no two pods of a workload may run on one node.
@@ -125,7 +121,7 @@ pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
     let affinity = &workload.spec()["affinity"];
     let selects_own_pods = |selector: &Value| selector.is_object() && workload.is_selected(selector);
     let mut anti_affinity_terms = list(&affinity["podAntiAffinity"], "requiredDuringSchedulingIgnoredDuringExecution");
-    if anti_affinity_terms.any(|term| term["topologyKey"] == HOST && selects_own_pods(&term["labelSelector"])) {
+    if anti_affinity_terms.any(|term| term["topologyKey"] == HOSTNAME && selects_own_pods(&term["labelSelector"])) {
         return true;
     }
     // A spread constraint counts only the nodes that the pods accept, which may be a single node. So it separates the
@@ -134,7 +130,7 @@ pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
     let is_strict = |spread: &Value| spread["whenUnsatisfiable"] == "DoNotSchedule" && spread["maxSkew"] == 1;
     takes_any_node
         && list(spec, "topologySpreadConstraints").any(|spread| {
-            spread["topologyKey"] == HOST && is_strict(spread) && selects_own_pods(&spread["labelSelector"])
+            spread["topologyKey"] == HOSTNAME && is_strict(spread) && selects_own_pods(&spread["labelSelector"])
         })
 }
 

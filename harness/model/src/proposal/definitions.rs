@@ -1,26 +1,21 @@
 //! Permissive CustomResourceDefinitions, so that objects of third-party kinds can be applied: any field is accepted,
 //! and no controller acts on them.
 
-use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_manifests::{Manifest, Manifests, grouped};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// Definitions for the kinds of the manifests that neither Kubernetes nor the manifests define.
 pub fn propose(manifests: &Manifests<'_>) -> Vec<Value> {
-    let mut kinds: BTreeMap<(&str, &str), Vec<&Manifest>> = BTreeMap::new();
-    for manifest in manifests.undefined() {
-        kinds.entry((manifest.group(), manifest.kind())).or_default().push(manifest);
-    }
+    let kinds = grouped(manifests.undefined().map(|manifest| ((manifest.group(), manifest.kind()), manifest)));
     kinds.into_iter().map(|((group, kind), objects)| definition(group, kind, &objects)).collect()
 }
 
 fn definition(group: &str, kind: &str, objects: &[&Manifest]) -> Value {
     let plural = plural(&kind.to_lowercase());
     let is_namespaced = objects.iter().any(|manifest| manifest.object["metadata"]["namespace"].is_string());
-    let mut versions: Vec<&str> =
+    let versions: BTreeSet<&str> =
         objects.iter().filter_map(|m| m.object["apiVersion"].as_str()?.split_once('/').map(|(_, v)| v)).collect();
-    versions.sort_unstable();
-    versions.dedup();
     let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
     let version =
         |(place, name): (usize, &&str)| json!({"name": name, "served": true, "storage": place == 0, "schema": schema});

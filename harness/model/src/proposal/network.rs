@@ -53,7 +53,7 @@ pub fn network_peers(manifests: &Manifests<'_>) -> Vec<Peer> {
 }
 
 /// The port numbers and protocols of a rule. If `numbers` is empty, the rule covers all ports.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Ports {
     numbers: BTreeSet<u16>,
     protocols: BTreeSet<&'static str>,
@@ -175,9 +175,12 @@ impl Proposed {
                 by_ports.entry(ports).or_default().push(party.name());
             }
         }
-        for (ports, to) in by_ports.into_iter().flat_map(|(ports, to)| split_off_metadata(&ports, to)) {
-            if !to.is_empty() {
-                self.row(rule, (&from, &to), &ports, unclear);
+        for (ports, to) in by_ports {
+            // The metadata service gets its own row: access is seldom intended, so it is confirmed or deleted
+            // separately.
+            let (metadata, others): (Vec<String>, Vec<String>) = to.into_iter().partition(|party| party == METADATA);
+            for to in [others, metadata].iter().filter(|to| !to.is_empty()) {
+                self.row(rule, (&from, to), &ports, unclear);
             }
         }
     }
@@ -280,9 +283,3 @@ Derived from the policies: check each row against your documentation. Once table
 no row covers is denied, and traffic that an unconfirmed row covers is left open.";
 const OPEN: &str = "\
 Not understood: nothing that they cover is denied while they are unconfirmed. Replace them with your own rows.";
-
-/// Gives the metadata service its own row: access is seldom intended, so it is confirmed or deleted separately.
-fn split_off_metadata(ports: &Ports, to: Vec<String>) -> Vec<(Ports, Vec<String>)> {
-    let (metadata, others): (Vec<String>, Vec<String>) = to.into_iter().partition(|party| party == METADATA);
-    vec![(ports.clone(), others), (ports.clone(), metadata)]
-}

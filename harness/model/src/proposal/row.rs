@@ -79,10 +79,7 @@ impl Row {
 
     /// Comments the entry out if there is a reason.
     pub fn off_if(self, why: Option<String>) -> Self {
-        match why {
-            Some(why) => self.off(why),
-            None => self,
-        }
+        Self { off: why.or(self.off), ..self }
     }
 
     /// The entry's fields, without comments.

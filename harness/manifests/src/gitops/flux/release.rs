@@ -6,9 +6,8 @@ use crate::gitops::objects::Reference;
 use crate::gitops::resolution::{Chart, Context, Location, NotRead, Resolution, Source};
 use crate::gitops::shape::Shape::{self, Any, Flag, Keys, List, Map, Text};
 use crate::gitops::shape::{stated, text};
-use crate::{Manifest, list};
+use crate::{Manifest, digest, list};
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use std::path::Path;
 
 const CHART: Shape = Keys(&[
@@ -139,8 +138,7 @@ fn release_name(release: &Manifest) -> String {
     if name.len() <= MAX_NAME_LENGTH {
         return name;
     }
-    let hash: Vec<String> = Sha256::digest(name.as_bytes()).iter().take(6).map(|byte| format!("{byte:02x}")).collect();
-    format!("{name:.40}-{}", hash.concat())
+    format!("{name:.40}-{:.12}", digest::hash_bytes(name.as_bytes()))
 }
 
 fn post_renderers(spec: &Value) -> Vec<Value> {

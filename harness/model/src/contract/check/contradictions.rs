@@ -4,8 +4,7 @@ use super::Validation;
 use crate::contract::model::Contract;
 use crate::contract::network::BUILTIN_PEERS;
 use crate::contract::objective::{CLIENTS_WAIT, REQUESTS_PER_SECOND_AT_MOST, SCHEMES, WITH_PORT};
-use crate::contract::reference::Ref;
-use crate::contract::workload::{ImageSource, JobPart, WorkloadEntry};
+use crate::contract::workload::{ImageSource, JobPart};
 use gauntlet_manifests::quantity;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
@@ -60,18 +59,6 @@ fn nodes(validation: &mut Validation<'_>) {
     }
 }
 
-/// For each overlay that has a workload with this name, returns the overlay's name, the workload and its replica count.
-fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEntry, u32)> {
-    let overlays = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
-    overlays
-        .filter_map(|overlay_contract| {
-            overlay_contract
-                .workload(&name.value)
-                .map(|w| (overlay_contract.overlay_name, w, overlay_contract.replicas(w)))
-        })
-        .collect()
-}
-
 /// Validates `documentUrl`, and the `at` of each promise. Both become links in reports, so only HTTP(S) URLs and plain
 /// fragments are allowed.
 fn document(validation: &mut Validation<'_>) {
@@ -104,11 +91,10 @@ fn expected_failures(validation: &mut Validation<'_>) {
 fn quorums(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     for quorum in &contract.quorums {
-        let overlays = validation.overlay_names(&quorum.overlays);
-        for (overlay, _, replicas) in sizes(contract, &quorum.workload) {
-            if !overlays.contains(&overlay) {
-                continue;
-            }
+        for overlay in validation.overlay_names(&quorum.overlays) {
+            let Some(deployment) = contract.for_overlay(Some(overlay)) else { continue };
+            let Some(workload) = deployment.workload(&quorum.workload) else { continue };
+            let replicas = deployment.replicas(workload);
             if quorum.min_ready.value > replicas {
                 let min = quorum.min_ready.value;
                 let name = &quorum.workload.value;
@@ -145,15 +131,16 @@ fn ports(validation: &mut Validation<'_>) {
     let targets = contract.monitoring.iter().flat_map(|m| m.targets.iter().map(|t| (&t.workload, &t.port)));
     let members = contract.stores.iter().map(|s| (&s.workload, &s.port));
     for (name, port) in routes.chain(targets).chain(members) {
-        let found: Vec<&WorkloadEntry> = contract.workloads.iter().filter(|w| w.name.value == name.value).collect();
-        if !found.is_empty() && !found.iter().any(|w| has_port(w, port.value)) {
+        if !may_listen(contract, name, port.value) {
             validation.add(port, format!("workload `{}` has no port {}", name.value, port.value));
         }
     }
 }
 
-fn has_port(workload: &WorkloadEntry, port: u16) -> bool {
-    workload.ports.iter().any(|p| p.port.value == port)
+/// Whether a workload of this name has the port, or the contract has no such workload.
+fn may_listen(contract: &Contract, name: &str, port: u16) -> bool {
+    let mut named = contract.workloads.iter().filter(|workload| workload.name.value == name).peekable();
+    named.peek().is_none() || named.flat_map(|workload| &workload.ports).any(|known| known.port.value == port)
 }
 
 fn images(validation: &mut Validation<'_>) {
@@ -281,22 +268,16 @@ fn consensus(validation: &mut Validation<'_>) {
 fn network(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let Some(network) = &contract.network else { return };
-    let workloads_named =
-        |name: &str| -> Vec<&WorkloadEntry> { contract.workloads.iter().filter(|w| w.name.value == name).collect() };
     for (n, peer) in network.peers.iter().enumerate() {
         let name = peer.name.value.as_str();
         let is_duplicate = network.peers[..n].iter().any(|other| other.name.value == name);
-        if is_duplicate || BUILTIN_PEERS.contains(&name) || !workloads_named(name).is_empty() {
+        if is_duplicate || BUILTIN_PEERS.contains(&name) || contract.workloads.iter().any(|w| w.name.value == name) {
             validation.add(&peer.name, format!("`{name}` is already the name of a workload or peer"));
         }
     }
     for rule in network.rules() {
         for port in &rule.ports {
-            let listens = |to: &Ref| {
-                let known = workloads_named(&to.value);
-                known.is_empty() || known.into_iter().any(|workload| has_port(workload, port.value))
-            };
-            if !rule.to.is_empty() && !rule.to.iter().any(listens) {
+            if !rule.to.is_empty() && !rule.to.iter().any(|to| may_listen(contract, to, port.value)) {
                 validation.add(port, format!("no destination of this row has a port {}", port.value));
             }
         }

@@ -2,7 +2,6 @@
 
 use super::Validation;
 use gauntlet_manifests::dns;
-use gauntlet_manifests::yaml::Located;
 
 pub(super) fn check(validation: &mut Validation<'_>) {
     not_empty(validation);
@@ -49,23 +48,14 @@ fn valid_dns_names(validation: &mut Validation<'_>) {
     let labels = (contract.prerequisites.namespaces.iter().map(|name| ("namespace", name)))
         .chain(contract.network.iter().flat_map(|x| &x.peers).map(|peer| ("peer", &peer.name)))
         .chain(contract.records.iter().map(|x| ("pod", &x.name)));
-    for (what, name) in labels.filter(|(_, name)| !dns::is_label(&name.value)) {
-        report_invalid_name(
-            validation,
-            what,
-            name,
-            "lower-case letters, digits and inner dashes, at most 63 characters",
-        );
-    }
-    for name in contract.workloads.iter().map(|workload| &workload.name).filter(|name| !dns::is_subdomain(&name.value))
-    {
-        report_invalid_name(validation, "workload", name, "lower-case letters, digits, inner dashes and dots");
-    }
-}
-
-fn report_invalid_name(validation: &mut Validation<'_>, what: &str, name: &Located<String>, spelling: &str) {
-    if !name.value.is_empty() {
-        let message = format!("{:?} is not a valid {what} name in Kubernetes", name.value);
-        validation.add_hinted(name, message, format!("use {spelling}"));
+    let workloads = contract.workloads.iter().map(|workload| ("workload", &workload.name));
+    for (what, name) in labels.chain(workloads).filter(|(_, name)| !name.is_empty()) {
+        let (is_valid, hint) = match what {
+            "workload" => (dns::is_subdomain(name), "use lower-case letters, digits, inner dashes and dots"),
+            _ => (dns::is_label(name), "use lower-case letters, digits and inner dashes, at most 63 characters"),
+        };
+        if !is_valid {
+            validation.add_hinted(name, format!("{:?} is not a valid {what} name in Kubernetes", name.value), hint);
+        }
     }
 }

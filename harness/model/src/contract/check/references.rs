@@ -182,13 +182,10 @@ fn workloads(validation: &mut Validation<'_>) {
     }
     let peers = contract.network.iter().flat_map(|network| &network.peers).map(|peer| peer.name.value.as_str());
     let parties: Vec<&str> = known.iter().copied().chain(peers).chain(BUILTIN_PEERS).collect();
-    for from in contract.monitoring.iter().filter_map(|monitoring| monitoring.from.as_ref()) {
-        validation.require_known("workload or peer", from, &parties);
-    }
-    for party in contract.network.iter().flat_map(|x| x.restricted_ingress.iter().chain(&x.restricted_egress)) {
-        validation.require_known("workload or peer", party, &parties);
-    }
-    for party in contract.network.iter().flat_map(|n| n.rules()).flat_map(|rule| rule.from.iter().chain(&rule.to)) {
+    let named = (contract.monitoring.iter().filter_map(|x| x.from.as_ref()))
+        .chain(contract.network.iter().flat_map(|x| x.restricted_ingress.iter().chain(&x.restricted_egress)))
+        .chain(contract.network.iter().flat_map(|x| x.rules()).flat_map(|rule| rule.from.iter().chain(&rule.to)));
+    for party in named {
         validation.require_known("workload or peer", party, &parties);
     }
 }
@@ -230,10 +227,8 @@ fn secrets(validation: &mut Validation<'_>) {
         validation.require_known("token", reference, &tokens);
     }
     let tls = names(contract.prerequisites.certificates.iter().map(|x| &x.secret));
-    for reference in contract.stores.iter().filter_map(|s| s.client_tls.as_ref()) {
-        validation.require_known("certificate's secret", reference, &tls);
-    }
-    for reference in contract.ingresses.iter().filter_map(|i| i.tls.as_ref()) {
+    let of_stores = contract.stores.iter().filter_map(|s| s.client_tls.as_ref());
+    for reference in of_stores.chain(contract.ingresses.iter().filter_map(|i| i.tls.as_ref())) {
         validation.require_known("certificate's secret", reference, &tls);
     }
     let secrets = names(contract.prerequisites.secrets.iter().map(|x| &x.name));

@@ -10,7 +10,7 @@ use crate::proposal::{generated, needs};
 use gauntlet_findings::findings;
 use gauntlet_findings::problem::Problems;
 use gauntlet_manifests::secret_source::{self, Hidden, Part, SecretSource};
-use gauntlet_manifests::{Manifests, dns, sops};
+use gauntlet_manifests::{Manifests, dns, labels, sops};
 use std::collections::BTreeMap;
 
 findings! {
@@ -164,8 +164,7 @@ fn secret(source: SecretSource<'_>, secret_type: String, values: &BTreeMap<Hidde
         Part::Plain(text) => Piece::Given(text),
         Part::Hidden(id) => Piece::Generated { value: values[&id].clone(), id: format!("{}#{}", id.place, id.name) },
     };
-    let labels = source.template["metadata"]["labels"].as_object().into_iter().flatten();
-    let labels = labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
+    let labels = labels(&source.template["metadata"]["labels"]).into_iter();
     SourcedSecret {
         namespace: source.namespace.to_owned(),
         name: source.name.to_owned(),

@@ -225,10 +225,8 @@ impl<'a> Names<'a> {
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {
         let Some((name, namespace)) = dns::service_of(host) else { return vec![] };
-        let is_named_object = |manifest: &&Manifest| {
-            manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace())
-        };
-        self.manifests.by_kind("Service").filter(is_named_object).collect()
+        let named = self.manifests.named("Service", name);
+        named.filter(|service| namespace.is_none_or(|wanted| wanted == service.namespace())).collect()
     }
 
     fn is_ingress_host(&self, host: &str) -> bool {

@@ -65,11 +65,8 @@ pub(super) fn read(
 /// the hosts of the Ingresses and Gateways that use the Secret. It also has the names that cert-manager would give it,
 /// since servers may read a user name from a certificate.
 pub(super) fn certificate(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
-    let requests = manifests.by_kind("Certificate").filter(|request| request.namespace() == namespace);
-    let request = requests
-        .map(|request| &request.object["spec"])
-        .find(|spec| spec["secretName"] == secret)
-        .unwrap_or(&Value::Null);
+    let mut requests = manifests.in_namespace("Certificate", namespace).map(|request| &request.object["spec"]);
+    let request = requests.find(|spec| spec["secretName"] == secret).unwrap_or(&Value::Null);
     let mut names = generated::dns_names(manifests, namespace);
     let entries = manifests.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "tls"));
     let hosts = entries.filter(|entry| entry["secretName"] == secret).flat_map(|entry| list(entry, "hosts"));

@@ -10,7 +10,7 @@ use crate::proposal::row::Row;
 use gauntlet_findings::problem::Problems;
 use gauntlet_findings::words::by_kind;
 use gauntlet_findings::{Finding, findings};
-use gauntlet_manifests::{Manifest, Manifests, list as list_of, secret_source};
+use gauntlet_manifests::{Manifest, Manifests, list, secret_source};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ findings! {
     pub IncompleteManifests { secrets: Vec<String>, undefined: BTreeMap<String, usize> } = "incomplete-manifests"
         => what_is_missing(secrets, undefined);
     pub ClassesCreated { of: ClassKind, names: Vec<String> } = "classes-created"
-        => format!("{} classes that are not in the manifests were created: {}", class(*of), names.join(", "));
+        => format!("{of} classes that are not in the manifests were created: {}", names.join(", "));
 }
 
 pub(super) fn add(
@@ -50,16 +50,15 @@ pub(super) fn add(
 fn add_classes(model: &mut Model, of: ClassKind, names: &BTreeSet<&str>, class: impl Fn(&str) -> Value) {
     if !names.is_empty() {
         model.objects.extend(names.iter().copied().map(class));
-        model.remarks.push(ClassesCreated { of, names: list(names) }.into());
+        model.remarks.push(ClassesCreated { of, names: names.iter().copied().map(str::to_owned).collect() }.into());
     }
 }
 
 /// StorageClasses that PVCs name and that the cluster is expected to provide. Simulated clusters have `standard`.
 fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let pvcs = manifests.by_kind("PersistentVolumeClaim").map(|pvc| &pvc.object);
-    let templates =
-        manifests.by_kind("StatefulSet").flat_map(|set| list_of(&set.object["spec"], "volumeClaimTemplates"));
-    let volumes = manifests.workloads.iter().flat_map(|workload| list_of(workload.spec(), "volumes"));
+    let templates = manifests.by_kind("StatefulSet").flat_map(|set| list(&set.object["spec"], "volumeClaimTemplates"));
+    let volumes = manifests.workloads.iter().flat_map(|workload| list(workload.spec(), "volumes"));
     let ephemeral = volumes.map(|volume| &volume["ephemeral"]["volumeClaimTemplate"]);
     let named = pvcs.chain(templates).chain(ephemeral).filter_map(|pvc| pvc["spec"]["storageClassName"].as_str());
     let is_defined = |name: &str| manifests.by_kind("StorageClass").any(|class| class.name() == name);
@@ -70,12 +69,8 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
 /// since Kubernetes has them built in.
 fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let named = manifests.workloads.iter().filter_map(|workload| workload.spec()["priorityClassName"].as_str());
-    let exists = |name: &str| {
-        name.is_empty()
-            || name.starts_with("system-")
-            || manifests.by_kind("PriorityClass").any(|class| class.name() == name)
-    };
-    named.filter(|name| !exists(name)).collect()
+    let is_defined = |name: &str| manifests.named("PriorityClass", name).next().is_some();
+    named.filter(|name| !name.is_empty() && !name.starts_with("system-") && !is_defined(name)).collect()
 }
 
 /// RuntimeClasses that pods name and that the cluster is expected to provide. If the manifests define any RuntimeClass,
@@ -111,10 +106,6 @@ fn storage_class(name: &str, manifests: &Manifests<'_>) -> Value {
         "provisioner": "gauntlet", "volumeBindingMode": mode, "allowVolumeExpansion": true})
 }
 
-fn list(names: &BTreeSet<&str>) -> Vec<String> {
-    names.iter().copied().map(str::to_owned).collect()
-}
-
 fn secret_names(secrets: &[Value]) -> Vec<String> {
     let name = |secret: &Value| Some(format!("{}/{}", secret["namespace"].as_str()?, secret["name"].as_str()?));
     secrets.iter().filter_map(name).collect()
@@ -130,8 +121,9 @@ fn incomplete(secrets: Vec<String>, left_out: &[&Manifest]) -> Option<Finding> {
 }
 
 /// StorageClass, PriorityClass or RuntimeClass.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum ClassKind {
     Storage,
     Priority,
@@ -145,14 +137,6 @@ fn what_is_missing(secrets: &[String], undefined: &BTreeMap<String, usize>) -> S
     ];
     let parts = parts.into_iter().filter(|(_, names)| !names.is_empty());
     parts.map(|(what, names)| format!("{what}: {names}")).collect::<Vec<String>>().join("; ")
-}
-
-fn class(kind: ClassKind) -> &'static str {
-    match kind {
-        ClassKind::Storage => "storage",
-        ClassKind::Priority => "priority",
-        ClassKind::Runtime => "runtime",
-    }
 }
 
 #[cfg(test)]

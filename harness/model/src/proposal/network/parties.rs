@@ -34,32 +34,16 @@ impl Party<'_, '_> {
         }
         let first = port["port"].as_u64().and_then(|number| u16::try_from(number).ok());
         let last = port["endPort"].as_u64().and_then(|number| u16::try_from(number).ok());
-        match (self, last) {
-            (Self::Workload(workload), None) => {
-                let known = manifests.ports(workload);
-                let number = workload.port(&port["port"]);
-                MatchedPorts {
-                    numbers: number.filter(|number| known.iter().any(|(_, port)| port == number)).into_iter().collect(),
-                    is_complete: true,
-                }
-            }
-            (Self::Workload(workload), Some(last)) => {
-                let is_in_range = |number: &u16| first.is_some_and(|first| (first..=last).contains(number));
-                MatchedPorts {
-                    numbers: manifests
-                        .ports(workload)
-                        .into_iter()
-                        .map(|(_, number)| number)
-                        .filter(is_in_range)
-                        .collect(),
-                    is_complete: false,
-                }
-            }
-            (Self::Named(_), None) => {
-                MatchedPorts { numbers: first.into_iter().collect(), is_complete: first.is_some() }
-            }
-            (Self::Named(_), Some(_)) => MatchedPorts { numbers: BTreeSet::new(), is_complete: false },
-        }
+        let Self::Workload(workload) = self else {
+            let number = first.filter(|_| last.is_none());
+            return MatchedPorts { numbers: number.into_iter().collect(), is_complete: number.is_some() };
+        };
+        let is_matched = |number: &u16| match last {
+            None => workload.port(&port["port"]) == Some(*number),
+            Some(last) => first.is_some_and(|first| (first..=last).contains(number)),
+        };
+        let known = manifests.ports(workload).into_iter().map(|(_, number)| number);
+        MatchedPorts { numbers: known.filter(is_matched).collect(), is_complete: last.is_none() }
     }
 }
 

@@ -63,14 +63,11 @@ impl Peers {
     }
 
     pub fn entries(&self) -> Vec<network::Peer> {
-        let entry = |peer: &Peer| {
-            let labels = peer.labels.as_object().into_iter().flatten();
-            network::Peer {
-                name: Located::nowhere(peer.name.clone()),
-                namespace: peer.namespace.clone(),
-                labels: labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect(),
-                unconfirmed: true,
-            }
+        let entry = |peer: &Peer| network::Peer {
+            name: Located::nowhere(peer.name.clone()),
+            namespace: peer.namespace.clone(),
+            labels: gauntlet_manifests::labels(&peer.labels),
+            unconfirmed: true,
         };
         self.known.iter().map(entry).collect()
     }

@@ -158,7 +158,7 @@ impl AbsentOperators {
     /// `externalName`.
     fn server(&self, known: &Manifests<'_>, name: ServiceName<'_>) -> Option<&Resource> {
         let creator_of_service = |name: ServiceName<'_>| self.creator("Service", name.namespace, name.service);
-        let Some(service) = known.by_kind("Service").find(|service| has_service_name(service, name)) else {
+        let Some(service) = known.find("Service", name.namespace, name.service) else {
             return creator_of_service(name);
         };
         let spec = &service.object["spec"];
@@ -200,10 +200,7 @@ fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<Serv
 
 fn behind(known: &Manifests<'_>, name: ServiceName<'_>) -> Vec<Peer> {
     let workloads = declared::workloads(known).into_iter();
-    let selected = workloads.filter(|workload| known.services(workload).any(|service| has_service_name(service, name)));
+    let is_named = |service: &Manifest| (service.namespace(), service.name()) == (name.namespace, name.service);
+    let selected = workloads.filter(|workload| known.services(workload).any(is_named));
     selected.map(|workload| Peer::from_manifest(workload.manifest)).collect()
-}
-
-fn has_service_name(service: &Manifest, name: ServiceName<'_>) -> bool {
-    (service.namespace(), service.name()) == (name.namespace, name.service)
 }
