@@ -10,6 +10,8 @@ pub mod capability;
 pub mod connections;
 pub mod contract;
 pub mod credentials;
+#[cfg(test)]
+mod fixtures;
 pub mod lint;
 pub mod placement;
 pub mod proposal;

@@ -72,15 +72,14 @@ fn call_of(obstacle: &Finding) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures::{object, workload};
     use gauntlet_manifests::Manifest;
     use serde_json::{Value, json};
 
     fn deployment(name: &str, address: &str) -> Value {
         let variables = json!([{"name": "CART_ADDR", "value": address}]);
         let container = json!({"name": name, "image": name, "ports": [{"containerPort": 8080}], "env": variables});
-        let template = json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}});
-        let spec = json!({"selector": {"matchLabels": {"app": name}}, "template": template});
-        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec})
+        workload("Deployment", name, json!({"containers": [container]}))
     }
 
     #[test]
@@ -106,10 +105,9 @@ mod tests {
 
     #[test]
     fn a_call_fails_only_if_the_settings_have_its_address_and_the_manifests_its_obstacle() {
-        let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "cart"},
-            "spec": {"selector": {"app": "cart"}, "ports": [{"port": 80, "targetPort": 8080}]}});
-        let denial = json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "cart"},
-            "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}});
+        let ports = json!([{"port": 80, "targetPort": 8080}]);
+        let service = object("Service", "cart", json!({"selector": {"app": "cart"}, "ports": ports}));
+        let denial = object("NetworkPolicy", "cart", json!({"podSelector": {}, "policyTypes": ["Ingress"]}));
         let plugin = json!({"apiVersion": "cilium.io/v2", "kind": "CiliumNetworkPolicy", "metadata": {"name": "cart"}});
         for (address, policies, kind, port, has_failed, expected) in [
             ("cart:80", vec![denial.clone()], "Deployment", 8080, true, 1),

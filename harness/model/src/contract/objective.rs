@@ -436,9 +436,6 @@ mod tests {
         ] {
             assert_eq!(endpoint(&format!("{{name: web, {text}}}")).unwrap().rate(), rate, "{text}");
         }
-        for wrong in ["0.1", "101%", "many%"] {
-            assert!(endpoint(&format!("{{name: web, planned: {{errorsAtMost: '{wrong}'}}}}")).is_err(), "{wrong}");
-        }
     }
 
     #[test]

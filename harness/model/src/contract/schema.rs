@@ -52,7 +52,7 @@ mod tests {
         assert_agrees::<Percent>(&["0%", "0.1%", ".5%", "50 %", "100%"], &["0.1", "101%", "100.5%", "-1%", "many%"]);
         assert_agrees::<Series>(
             &["up 0", "up _", "up{job=\"a b\"} -1.5", "free 1e3", "errors 0+10", "free -5-2"],
-            &["up", "0", "up{job=\"a b\"}", "up{job=\"a\" 0", "up nan", "up 0+10x60", "up 0+"],
+            &["", "up", "0", "up{job=\"a b\"}", "up{job=\"a\" 0", "up nan", "up 0+10x60", "up 0+"],
         );
     }
 }

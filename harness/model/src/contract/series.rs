@@ -83,11 +83,4 @@ mod tests {
             assert_eq!(Series::try_from(text.to_owned()), Ok(Series { name: name.to_owned(), course }), "{text}");
         }
     }
-
-    #[test]
-    fn malformed_series_is_refused() {
-        for text in ["", "up", "0", "up{job=\"a b\"}", "up{job=\"a\" 0", "up nan", "up 0+10x60", "up 0+"] {
-            assert!(Series::try_from(text.to_owned()).is_err(), "{text:?}");
-        }
-    }
 }

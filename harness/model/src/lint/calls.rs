@@ -229,33 +229,25 @@ fn may_be_for_dns(rule: &Value) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use crate::fixtures::parsed;
     use crate::lint::check;
-    use gauntlet_manifests::{Manifest, yaml};
-
-    fn object(version: &str, kind: &str, name: &str, rest: &str) -> String {
-        format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, {rest}}}\n")
-    }
+    use crate::lint::tests::{object, policy};
 
     fn workload(name: &str, container: &str) -> String {
         let volumes = "volumes: [{name: files, configMap: {name: files, optional: true}}]";
         let pod = format!(
             "metadata: {{labels: {{app: {name}}}}}, spec: {{{volumes}, containers: [{{name: c, {container}}}]}}"
         );
-        object("apps/v1", "StatefulSet", name, &format!("spec: {{serviceName: peers, template: {{{pod}}}}}"))
-    }
-
-    fn policy(app: &str, rules: &str) -> String {
-        let spec = format!("spec: {{podSelector: {{matchLabels: {{app: {app}}}}}, {rules}}}");
-        object("networking.k8s.io/v1", "NetworkPolicy", app, &spec)
+        object("StatefulSet", name, &format!("spec: {{serviceName: peers, template: {{{pod}}}}}"))
     }
 
     /// The codes of the findings about `web` and the Service `db`, which forwards port 80 to 8080.
     fn codes(web: &str, more: &str) -> String {
         let spec = "selector: {app: db}, ports: [{port: 80, targetPort: 8080}, {port: 9000}]";
-        let db = object("v1", "Service", "db", &format!("spec: {{{spec}}}"));
-        let peers = object("v1", "Service", "peers", &format!("spec: {{clusterIP: None, {spec}}}"));
+        let db = object("Service", "db", &format!("spec: {{{spec}}}"));
+        let peers = object("Service", "peers", &format!("spec: {{clusterIP: None, {spec}}}"));
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
-        let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
+        let manifests = parsed(&text);
         let found = check(&manifests, &[], |_| None).findings.into_iter();
         let own = found.filter(|finding| {
             matches!((finding.manifest.kind(), finding.manifest.name()), (_, "web") | ("Service", "db"))
@@ -313,11 +305,7 @@ mod tests {
             ("TO=https://db.shop.svc; wget ${TO}:9000", ""),
             ("db_url=https://db.shop.svc db_port=9000", ""),
         ] {
-            assert_eq!(
-                codes("", &object("v1", "ConfigMap", "files", &format!("data: {{a: '{line}'}}"))),
-                expected,
-                "{line}"
-            );
+            assert_eq!(codes("", &object("ConfigMap", "files", &format!("data: {{a: '{line}'}}"))), expected, "{line}");
         }
     }
 
@@ -339,7 +327,7 @@ mod tests {
 
     #[test]
     fn an_address_in_a_shared_file_may_be_meant_for_another_workload() {
-        let shared = object("v1", "ConfigMap", "files", "data: {a: 'db:80'}")
+        let shared = object("ConfigMap", "files", "data: {a: 'db:80'}")
             + &policy("db", "ingress: [{from: [{podSelector: {matchLabels: {app: api}}}]}]");
         assert_eq!(codes("", &shared), "call-blocked");
         assert_eq!(codes("", &(shared + &workload("api", ""))), "");

@@ -69,6 +69,7 @@ fn names_secret(value: &Value, name: &str, is_under_secret_key: bool) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures::workload;
     use serde_json::json;
 
     #[test]
@@ -81,12 +82,8 @@ mod tests {
             ("shop-tls", json!({}), 0),
             ("shop", json!({}), 0),
         ] {
-            let template = json!({
-                "metadata": {"labels": {"app": "web"}},
-                "spec": {"volumes": [{"secret": {"secretName": name}}]},
-            });
             let manifests = Manifest::rendered(&[
-                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"template": template}}),
+                workload("Deployment", "web", json!({"volumes": [{"secret": {"secretName": name}}]})),
                 json!({"kind": "Secret", "metadata": {"name": "shop"}}),
                 json!({"kind": "Ingress", "metadata": {"name": "web"}, "spec": {"tls": [{"secretName": "shop-tls"}]}}),
             ]);

@@ -377,6 +377,7 @@ pub(super) fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted_protocol
 
 #[cfg(test)]
 mod tests {
+    use crate::fixtures::{object, workload};
     use crate::lint::closed_ports;
     use gauntlet_manifests::{Manifest, Manifests};
     use serde_json::json;
@@ -384,8 +385,6 @@ mod tests {
     #[test]
     fn a_port_is_closed_if_its_pods_are_isolated_and_no_rule_admits_it() {
         let labels = json!({"app": "web"});
-        let metadata = json!({"name": "web", "namespace": "shop"});
-        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web"}]}});
         let ports = json!([{"port": 80, "targetPort": 8080}, {"port": 9000}]);
         for (spec, expected) in [
             (json!({"policyTypes": ["Egress"]}), &[][..]),
@@ -398,24 +397,9 @@ mod tests {
             (json!({"ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "absent"}}}]}]}), &[80, 9000]),
         ] {
             let manifests = Manifest::rendered(&[
-                json!({
-                    "apiVersion": "apps/v1",
-                    "kind": "Deployment",
-                    "metadata": metadata,
-                    "spec": {"template": template},
-                }),
-                json!({
-                    "apiVersion": "v1",
-                    "kind": "Service",
-                    "metadata": metadata,
-                    "spec": {"selector": labels, "ports": ports},
-                }),
-                json!({
-                    "apiVersion": "networking.k8s.io/v1",
-                    "kind": "NetworkPolicy",
-                    "metadata": metadata,
-                    "spec": spec,
-                }),
+                workload("Deployment", "web", json!({"containers": [{"name": "web"}]})),
+                object("Service", "web", json!({"selector": labels, "ports": ports})),
+                object("NetworkPolicy", "web", spec.clone()),
             ]);
             let closed: Vec<u64> = closed_ports(&Manifests::new(&manifests)).iter().map(|(_, port)| *port).collect();
             assert_eq!(closed, expected, "{spec}");

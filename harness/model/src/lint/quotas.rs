@@ -262,6 +262,7 @@ fn stated(container: &Value, requests_or_limits: &str, resource: &str) -> Option
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures::{object, workload};
     use serde_json::json;
 
     /// Lints a quota of 4 CPUs, a default limit of 1 CPU, a Deployment without limits, and a Job and a CronJob with the
@@ -290,6 +291,15 @@ mod tests {
         found.collect()
     }
 
+    /// The ids of the checks that a quota with these `hard` limits fails, beside a Deployment.
+    fn broken(hard: Value, replicas: u32, strategy: &Value) -> Vec<&'static str> {
+        let mut web = workload("Deployment", "web", json!({"containers": [{"name": "web"}]}));
+        web["spec"]["replicas"] = replicas.into();
+        web["spec"]["strategy"] = strategy.clone();
+        let all = Manifest::rendered(&[object("ResourceQuota", "quota", json!({"hard": hard})), web]);
+        Lint::new(&Manifests::new(&all)).quota(&all[0]).iter().map(|(check, _)| check.id).collect()
+    }
+
     #[test]
     fn a_quota_needs_room_for_a_surge_pod_if_no_pod_may_be_unavailable() {
         for (replicas, pods, strategy, is_blocked) in [
@@ -303,14 +313,7 @@ mod tests {
             (3, 3, json!({"type": "Recreate"}), false),
             (0, 0, json!({}), false),
         ] {
-            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
-            let spec = json!({"replicas": replicas, "strategy": strategy, "template": template});
-            let all = Manifest::rendered(&[
-                json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {"pods": pods}}}),
-                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
-            ]);
-            let manifests = Manifests::new(&all);
-            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(check, _)| check.id).collect();
+            let broken = broken(json!({"pods": pods}), replicas, &strategy);
             assert_eq!(broken, Vec::from_iter(is_blocked.then_some(RESTARTS.id)), "{replicas} {pods} {strategy}");
         }
     }
@@ -318,14 +321,7 @@ mod tests {
     #[test]
     fn pods_are_counted_under_both_of_their_names() {
         for (counted, most, is_exceeded) in [("pods", 3, true), ("count/pods", 3, true), ("count/pods", 4, false)] {
-            let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
-            let spec = json!({"replicas": 4, "template": template});
-            let all = Manifest::rendered(&[
-                json!({"kind": "ResourceQuota", "metadata": {"name": "quota"}, "spec": {"hard": {counted: most}}}),
-                json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
-            ]);
-            let manifests = Manifests::new(&all);
-            let broken: Vec<&str> = Lint::new(&manifests).quota(&all[0]).iter().map(|(check, _)| check.id).collect();
+            let broken = broken(json!({counted: most}), 4, &Value::Null);
             assert_eq!(broken, Vec::from_iter(is_exceeded.then_some(STARTS.id)), "{counted} {most}");
         }
     }
@@ -334,7 +330,6 @@ mod tests {
     fn the_maximum_counts_sidecars_and_keda_and_is_unknown_where_the_manifests_do_not_determine_it() {
         let object = |kind: &str, spec: Value| json!({"kind": kind, "metadata": {"name": "web"}, "spec": spec});
         let container = json!({"name": "web", "resources": {"limits": {"cpu": "1"}}});
-        let template = |spec: Value| json!({"template": {"metadata": {"labels": {"app": "web"}}, "spec": spec}});
         let mut sidecar = container.clone();
         let pod = json!({"containers": [container]});
         sidecar["restartPolicy"] = "Always".into();
@@ -343,9 +338,7 @@ mod tests {
             |most: u64| object("HorizontalPodAutoscaler", json!({"scaleTargetRef": target, "maxReplicas": most}));
         let mut keda = object("ScaledObject", json!({"scaleTargetRef": target, "maxReplicaCount": 5}));
         keda["apiVersion"] = "keda.sh/v1alpha1".into();
-        let mut daemon_set = object("DaemonSet", template(pod.clone()));
-        daemon_set["metadata"]["name"] = "agent".into();
-        daemon_set["spec"]["template"]["metadata"]["labels"]["app"] = "agent".into();
+        let daemon_set = workload("DaemonSet", "agent", pod.clone());
         let with_init = |init: &Value| json!({"containers": [container], "initContainers": [init]});
         let known = |fits, wanted: &str| RoomAtMaximum::Known { fits, wanted: wanted.into(), allowed: "4".into() };
         for (case, pod, others, scopes, expected) in [
@@ -359,7 +352,7 @@ mod tests {
             ("no limit", json!({"containers": [{"name": "web"}]}), vec![scaler(4)], None, RoomAtMaximum::Unknown),
         ] {
             let quota = json!({"hard": {"limits.cpu": "4", "services": 1}, "scopes": scopes});
-            let first = vec![object("ResourceQuota", quota), object("Deployment", template(pod))];
+            let first = vec![object("ResourceQuota", quota), workload("Deployment", "web", pod)];
             let all = Manifest::rendered(&[first, others].concat());
             assert_eq!(room_at_maximum(&Manifests::new(&all), &all[0]), [("limits.cpu", expected)], "{case}");
         }

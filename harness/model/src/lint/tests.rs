@@ -1,9 +1,10 @@
 //! Tests the message of each finding that `gauntlet lint` finds, by breaking a small, valid deployment in one way.
 
+use crate::fixtures::{api_version, parsed};
 use crate::lint::errors;
 use gauntlet_findings::built_in_check::{ACCEPTED, REFERS, SERVES, STARTS};
+use gauntlet_manifests::Manifests;
 use gauntlet_manifests::admission::WITHOUT_NAME;
-use gauntlet_manifests::{Manifest, Manifests, yaml};
 
 mod policies;
 mod severity;
@@ -50,10 +51,19 @@ spec:
 {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web, namespace: shop}, spec: {podSelector: {matchLabels: {app: web}}}}
 "#;
 
+/// A YAML document for an object in the namespace `shop`. `rest` has its further fields.
+pub(super) fn object(kind: &str, name: &str, rest: &str) -> String {
+    let version = api_version(kind);
+    format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, {rest}}}\n")
+}
+
+pub(super) fn policy(app: &str, rules: &str) -> String {
+    object("NetworkPolicy", app, &format!("spec: {{podSelector: {{matchLabels: {{app: {app}}}}}, {rules}}}"))
+}
+
 /// The errors in these YAML documents, each as `check Kind: message`.
 pub(super) fn found(text: &str) -> Vec<String> {
-    let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
-    let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
+    let manifests = parsed(text);
     let known = Manifests::new(&manifests);
     errors(&known)
         .iter()
@@ -63,7 +73,7 @@ pub(super) fn found(text: &str) -> Vec<String> {
 
 /// The messages of the warnings about these YAML documents.
 pub(super) fn warned(text: &str) -> Vec<String> {
-    let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", text).unwrap());
+    let manifests = parsed(text);
     let problems = super::check(&manifests, &[], |_| None).findings.into_iter().map(|finding| finding.problem);
     problems.filter(|problem| problem.is_warning).map(|problem| problem.kind.message).collect()
 }
@@ -172,8 +182,7 @@ fn ingress_nginx_admits_a_path_of_a_host_once() {
 
 #[test]
 fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
-    let service = "---\n{kind: Service, metadata: {name: direct, namespace: shop}, spec: {selector: {app: web}, \
-                   ports: [{port: 80, targetPort: 3000}]}}\n";
+    let service = &object("Service", "direct", "spec: {selector: {app: web}, ports: [{port: 80, targetPort: 3000}]}");
     let policy = |port: u16| {
         let rule = format!("{{podSelector: {{matchLabels: {{app: web}}}}, ingress: [{{ports: [{{port: {port}}}]}}]}}");
         found(&(SHOP.replacen("{podSelector: {matchLabels: {app: web}}}", &rule, 1) + service))
@@ -190,9 +199,7 @@ fn a_policy_admits_the_port_of_the_pod_and_not_of_its_service() {
 #[test]
 fn containers_must_set_the_resources_that_a_quota_counts() {
     let quota = |hard: &str, more: &str| {
-        let quota = format!(
-            "---\n{{kind: ResourceQuota, metadata: {{name: q, namespace: shop}}, spec: {{hard: {{{hard}}}}}}}\n"
-        );
+        let quota = object("ResourceQuota", "q", &format!("spec: {{hard: {{{hard}}}}}"));
         found(&format!("{SHOP}{quota}{more}"))
     };
     assert_eq!(quota("requests.cpu: 4, pods: 10, requests.storage: 1Gi", ""), [""; 0]);
@@ -273,8 +280,7 @@ fn objects_that_an_operator_may_create_are_not_missing() {
 
 #[test]
 fn two_pdbs_of_the_same_pods_keep_them_from_being_evicted() {
-    let pdb = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, \
-                  spec: {maxUnavailable: 1, selector: {}}}\n";
+    let pdb = object("PodDisruptionBudget", "all", "spec: {maxUnavailable: 1, selector: {}}");
     let found = found(&format!("{SHOP}{pdb}"));
     assert!(matches!(&found[..], [one] if one.contains("it and web both select pods of web")), "{found:?}");
 }
@@ -487,18 +493,10 @@ fn a_file_that_a_config_map_lacks_is_an_error() {
 #[test]
 fn a_stateful_set_needs_its_service_where_names_of_its_pods_are_used() {
     let set = |service: &str, url: &str| {
-        format!(
-            "---
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: {{name: db, namespace: shop}}
-spec:
-  serviceName: {service}
-  template: {{metadata: {{labels: {{app: db}}}}, spec: {{containers: [{{name: db, env: [{{name: URL, value: '{url}'}}]}}]}}}}
----
-{{apiVersion: v1, kind: Service, metadata: {{name: db, namespace: shop}}, spec: {{selector: {{app: db}}, ports: [{{port: 1}}]}}}}
-"
-        )
+        let container = format!("{{name: db, env: [{{name: URL, value: '{url}'}}]}}");
+        let template = format!("{{metadata: {{labels: {{app: db}}}}, spec: {{containers: [{container}]}}}}");
+        object("StatefulSet", "db", &format!("spec: {{serviceName: {service}, template: {template}}}"))
+            + &object("Service", "db", "spec: {selector: {app: db}, ports: [{port: 1}]}")
     };
     for (service, url, expected) in [
         ("db", "db-0.db:1", None),
@@ -533,12 +531,8 @@ spec: {{rules: [{{backendRefs: [{{{to}}}]}}]}}
 
 #[test]
 fn invalid_and_conflicting_objects_are_reported() {
-    let scaler = "---
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata: {name: second, namespace: shop}
-spec: {minReplicas: 2, scaleTargetRef: {kind: Deployment, name: web}}
-";
+    let spec = "spec: {minReplicas: 2, scaleTargetRef: {kind: Deployment, name: web}}";
+    let scaler = object("HorizontalPodAutoscaler", "second", spec);
     let bare = SHOP.replace("spec: {selector: {app: web}, ports", "spec: {ports");
     for (text, expected) in [
         (SHOP.replace("image: web:1", "image: 'web:'"), "invalid image name \"web:\""),
@@ -658,15 +652,16 @@ fn a_trigger_authentication_is_missing_only_if_others_are_defined() {
     assert_eq!(with("kafak"), [format!("{} ScaledObject: {expected}", REFERS.id)]);
 }
 
+/// The errors in `shop`, once `web` has an init container that waits until this command succeeds.
+fn waiting_for(command: &str, shop: &str) -> Vec<String> {
+    let container = format!("{{name: wait, image: busybox, command: [sh, -c, 'until {command}; do sleep 2; done']}}");
+    let account = "serviceAccountName: web";
+    found(&shop.replacen(account, &format!("{account}\n      initContainers: [{container}]"), 1))
+}
+
 #[test]
 fn an_init_container_waits_for_a_service_that_is_there() {
-    let waiting = |host: &str| {
-        let command = format!("[sh, -c, 'until nslookup {host}; do sleep 2; done']");
-        let first = format!(
-            "serviceAccountName: web\n      initContainers: [{{name: wait, image: busybox, command: {command}}}]"
-        );
-        found(&SHOP.replacen("serviceAccountName: web", &first, 1))
-    };
+    let waiting = |host: &str| waiting_for(&format!("nslookup {host}"), SHOP);
     assert_eq!(waiting("web"), [""; 0]);
     let expected = "its init container wait waits for Service db, which is missing";
     assert_eq!(waiting("db"), [format!("{} Deployment: {expected}", STARTS.id)]);
@@ -732,9 +727,7 @@ fn a_pdb_counts_replicas_where_all_of_its_pods_have_some() {
     let with = |pdb: &str, limit: &str| {
         let pods = "{template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c}]}}LIMIT}"
             .replace("LIMIT", limit);
-        let job = format!(
-            "---\n{{apiVersion: batch/v1, kind: Job, metadata: {{name: migrate, namespace: shop}}, spec: {pods}}}\n"
-        );
+        let job = object("Job", "migrate", &format!("spec: {pods}"));
         found(&format!("{}{job}", SHOP.replacen("minAvailable: 1", pdb, 1)))
     };
     assert_eq!(with("minAvailable: 1", ""), [""; 0]);
@@ -767,12 +760,7 @@ fn a_hook_needs_a_port_of_its_container() {
 
 #[test]
 fn an_init_container_waits_for_a_port_that_its_service_has() {
-    let waiting = |port: u16, shop: &str| {
-        let command = format!("[sh, -c, 'until nc -z web {port}; do sleep 2; done']");
-        let first =
-            format!("serviceAccountName: web\n      initContainers: [{{name: wait, image: b, command: {command}}}]");
-        found(&shop.replacen("serviceAccountName: web", &first, 1))
-    };
+    let waiting = |port: u16, shop: &str| waiting_for(&format!("nc -z web {port}"), shop);
     assert_eq!(waiting(80, SHOP), [""; 0]);
     let expected = "its init container wait waits for port 3000 of Service web, which has no such port";
     assert_eq!(waiting(3000, SHOP), [format!("{} Deployment: {expected}", STARTS.id)]);

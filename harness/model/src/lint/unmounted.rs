@@ -64,6 +64,7 @@ fn names_pvc(value: &Value, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use crate::fixtures::workload;
     use crate::lint::tests::warned;
     use serde_json::json;
 
@@ -79,11 +80,7 @@ mod tests {
             ("Deployment", "env", true),
             ("Job", "env", false),
         ] {
-            let pod = json!({
-                "metadata": {"labels": {"app": "db"}},
-                "spec": {"containers": [{"name": "db", field: [{"name": "data"}]}]},
-            });
-            let mut object = json!({"kind": kind, "metadata": {"name": "db"}, "spec": {"template": pod}});
+            let mut object = workload(kind, "db", json!({"containers": [{"name": "db", field: [{"name": "data"}]}]}));
             match kind {
                 "StatefulSet" => object["spec"]["volumeClaimTemplates"] = templates.clone(),
                 _ => object["spec"]["template"]["spec"]["volumes"] = named.clone(),
@@ -103,9 +100,8 @@ mod tests {
             ("exports", json!([]), "", false),
             ("dbt-data", json!([]), "", false),
         ] {
-            let pod = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{}], "volumes": volumes}});
             let objects = [
-                json!({"kind": "Deployment", "metadata": {"name": "db"}, "spec": {"template": pod}}),
+                workload("Deployment", "db", json!({"containers": [{}], "volumes": volumes})),
                 json!({"kind": "PersistentVolumeClaim", "metadata": {"name": pvc}}),
                 json!({"kind": "Backup", "metadata": {"name": "b"}, "spec": {"sourcePVC": of_operator}}),
             ];

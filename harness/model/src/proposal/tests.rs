@@ -7,6 +7,7 @@ use super::{Manifest, Model, Source, add_stubs, propose};
 use crate::Contract;
 use crate::contract::model::LoadRestrictor;
 use crate::contract::workload::ImageSource;
+use crate::fixtures::parsed;
 use crate::proposal::model::NoReplicas;
 use crate::proposal::model::supplied::{ClassKind, ClassesCreated, IncompleteManifests};
 use crate::proposal::undecided::{HiddenByStubs, JobSidecar};
@@ -93,14 +94,9 @@ const SOURCE: Source<'static> = Source {
     restrictor: LoadRestrictor::RootOnly,
 };
 
-fn manifests(text: &str) -> Vec<Manifest> {
-    let objects = gauntlet_manifests::yaml::parse_all("m", text).unwrap();
-    objects.into_iter().map(|object| Manifest { object, file: "deploy/all.yaml".to_owned() }).collect()
-}
-
 /// The proposed YAML and the contract parsed from it.
 fn proposed(text: &str) -> (String, Contract) {
-    let text = propose(SOURCE, &manifests(text), &[]).text;
+    let text = propose(SOURCE, &parsed(text), &[]).text;
     match Contract::parse("system.yaml", &text) {
         Ok(contract) => (text, contract),
         Err(problems) => panic!("{problems}\n{text}"),
@@ -142,7 +138,7 @@ fn entries_match_the_manifests() {
         assert!(text.contains(line), "{line}\nis not in\n{text}");
     }
     assert_eq!(contract.prerequisites.crds[0].path.value, "crds/custom-resources.yaml");
-    let definitions = propose(SOURCE, &manifests(SHOP), &[]).definitions;
+    let definitions = propose(SOURCE, &parsed(SHOP), &[]).definitions;
     assert_eq!(definitions[0]["metadata"]["name"], "servicemonitors.monitoring.coreos.com");
 }
 
@@ -234,7 +230,7 @@ fn minimal_manifests_yield_a_contract() {
         let (_, contract) = proposed(text);
         assert_eq!(contract.workloads.len(), 1);
     }
-    assert_eq!(super::workloads(&manifests("{apiVersion: v1, kind: Service, metadata: {name: a}}")), 0);
+    assert_eq!(super::workloads(&parsed("{apiVersion: v1, kind: Service, metadata: {name: a}}")), 0);
     let unread: Vec<Value> = propose(SOURCE, &[], &[]).definitions;
     assert!(unread.is_empty());
 }
@@ -246,6 +242,12 @@ fn deployment(name: &str, further: &str) -> String {
          spec: {{{further} template: {{metadata: {{labels: {{app: {name}}}}}, \
          spec: {{containers: [{{name: main, image: x, ports: [{{containerPort: 80}}]}}]}}}}}}\n"
     )
+}
+
+/// The Deployment `web`, whose pods have these fields.
+fn web(pod: &str) -> String {
+    let template = format!("{{metadata: {{labels: {{app: web}}}}, spec: {{{pod}}}}}");
+    format!("---\n{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, spec: {{template: {template}}}}}\n")
 }
 
 #[test]
@@ -261,7 +263,7 @@ fn invalid_workload_names_are_omitted_and_reported() {
         let names: Vec<&str> = contract.workloads.iter().map(|workload| workload.name.value.as_str()).collect();
         assert_eq!(names, ["web"], "{text}");
     }
-    assert_eq!(super::workloads(&manifests(&deployment("\"\"", ""))), 0);
+    assert_eq!(super::workloads(&parsed(&deployment("\"\"", ""))), 0);
 }
 
 #[test]
@@ -313,7 +315,7 @@ fn namespaces_are_created_unless_externally_owned() {
 
 #[test]
 fn a_deployment_without_a_contract_promises_nothing_and_can_be_run() {
-    let manifests = manifests(SHOP);
+    let manifests = parsed(SHOP);
     let run = model(&manifests, true);
     assert!(run.contract.promises.is_empty());
     assert_eq!(run.contract.workloads.len(), 3);
@@ -336,7 +338,7 @@ fn model(manifests: &[Manifest], is_simulated: bool) -> Model {
 
 /// The model with stubs for all images, and what they hide.
 fn with_stubs(text: &str) -> (Contract, Option<Finding>) {
-    let manifests = manifests(text);
+    let manifests = parsed(text);
     let known = gauntlet_manifests::Manifests::new(&manifests);
     let names = known
         .workloads
@@ -365,7 +367,7 @@ fn missing_ingress_auth_secret_is_generated() {
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: 'a:b'}}";
     let shop = format!("{SHOP}\n---\n{ingress}\n");
     for (text, is_made) in [(shop.clone(), true), (format!("{shop}---\n{secret}\n"), false)] {
-        let contract = model(&manifests(&text), true).contract;
+        let contract = model(&parsed(&text), true).contract;
         let made = contract.prerequisites.secrets.iter().find(|secret| secret.name.value == "users");
         assert_eq!(made.is_some_and(|secret| secret.values.contains_key("auth")), is_made, "{text}");
     }
@@ -374,7 +376,7 @@ fn missing_ingress_auth_secret_is_generated() {
 #[test]
 fn externally_owned_namespace_is_created_without_a_contract() {
     let text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: dashboards, namespace: monitoring}}";
-    let run = model(&manifests(text), true);
+    let run = model(&parsed(text), true);
     let namespaces = &run.contract.prerequisites.namespaces;
     assert_eq!(namespaces.iter().map(|name| name.value.as_str()).collect::<Vec<_>>(), ["monitoring"]);
 }
@@ -401,7 +403,7 @@ spec:
 ---
 {apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 443}]}}
 "#;
-    let contract = model(&manifests(text), true).contract;
+    let contract = model(&parsed(text), true).contract;
     let [certificate] = &contract.prerequisites.certificates[..] else { panic!("one certificate") };
     assert_eq!(certificate.secret.value, "web-tls");
     for name in ["web", "web.shop.svc", "*.web.shop.svc.cluster.local", "localhost"] {
@@ -413,30 +415,20 @@ spec:
 #[test]
 fn missing_storage_class_is_created_on_a_simulated_cluster() {
     let text = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {storageClassName: gp3}}";
-    let run = model(&manifests(text), true);
+    let run = model(&parsed(text), true);
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.remarks, [Finding::from(ClassesCreated { of: ClassKind::Storage, names: vec!["gp3".into()] })]);
-    assert_eq!(model(&manifests(text), false).objects.len(), 1);
-    let pods = |class: &str| {
-        format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
-             spec: {{selector: {{matchLabels: {{a: b}}}}, template: {{metadata: {{labels: {{a: b}}}}, \
-             spec: {{priorityClassName: {class}, containers: [{{name: c, image: i}}]}}}}}}}}"
-        )
-    };
-    let made = |class| model(&manifests(&pods(class)), true).objects.len() - 1;
+    assert_eq!(model(&parsed(text), false).objects.len(), 1);
+    let pods = |class: &str| web(&format!("priorityClassName: {class}, containers: [{{name: c, image: i}}]"));
+    let made = |class| model(&parsed(&pods(class)), true).objects.len() - 1;
     assert_eq!([made("important"), made("system-node-critical")], [1, 0]);
 }
 
 #[test]
 fn missing_storage_class_of_an_ephemeral_volume_is_created() {
     let volume = "{name: tmp, ephemeral: {volumeClaimTemplate: {spec: {storageClassName: gp3}}}}";
-    let text = format!(
-        "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
-         spec: {{selector: {{matchLabels: {{a: b}}}}, template: {{metadata: {{labels: {{a: b}}}}, \
-         spec: {{volumes: [{volume}], containers: [{{name: c, image: i}}]}}}}}}}}"
-    );
-    let run = model(&manifests(&text), true);
+    let text = web(&format!("volumes: [{volume}], containers: [{{name: c, image: i}}]"));
+    let run = model(&parsed(&text), true);
     assert_eq!(run.objects[1]["metadata"]["name"], "gp3");
     assert_eq!(run.objects[1]["allowVolumeExpansion"], true);
 }
@@ -451,7 +443,7 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
         )
     };
     let made = |text: &str, is_simulated| {
-        let run = model(&manifests(text), is_simulated);
+        let run = model(&parsed(text), is_simulated);
         run.remarks.contains(&Finding::from(ClassesCreated { of: ClassKind::Runtime, names: vec!["gvisor".into()] }))
     };
     assert_eq!([made(pod, true), made(pod, false)], [true, false]);
@@ -461,13 +453,9 @@ fn missing_runtime_class_is_created_unless_the_manifests_define_others() {
 #[test]
 fn cache_sidecar_does_not_make_a_service_a_store() {
     let services = |first: &str, second: &str| {
-        let text = format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, spec: \
-             {{selector: {{matchLabels: {{a: w}}}}, template: {{metadata: {{labels: {{a: w}}}}, spec: {{containers: \
-             [{{name: x, image: {first}, ports: [{{containerPort: 80}}]}}, {{name: y, image: {second}}}]}}}}}}}}\n\
-             ---\n{{apiVersion: v1, kind: Service, metadata: {{name: web, namespace: shop}}, \
-             spec: {{selector: {{a: w}}, ports: [{{port: 80}}]}}}}\n"
-        );
+        let main = format!("{{name: x, image: {first}, ports: [{{containerPort: 80}}]}}");
+        let text = web(&format!("containers: [{main}, {{name: y, image: {second}}}]"))
+            + "---\n{kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}";
         crate::proposal::services_of_stores(&gauntlet_manifests::yaml::parse_all("m", &text).unwrap()).len()
     };
     assert_eq!([services("shop/web", "redis:7"), services("redis:7", "exporter"), services("mysql:8", "x")], [0, 1, 1]);
@@ -475,31 +463,17 @@ fn cache_sidecar_does_not_make_a_service_a_store() {
 
 #[test]
 fn zero_replica_workloads_are_reported_and_not_expected_to_run() {
-    let text = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, \
-                spec: {replicas: 0, selector: {matchLabels: {a: w}}, template: {metadata: {labels: {a: w}}, \
-                spec: {containers: [{name: x, image: redis}]}}}}\n";
-    let proposed = model(&manifests(text), true);
+    let text = &deployment("web", "replicas: 0,");
+    let proposed = model(&parsed(text), true);
     assert!(proposed.contract.workloads.is_empty());
     assert_eq!(proposed.remarks, [Finding::from(NoReplicas { workloads: vec!["web".into()] })]);
 }
 
 #[test]
 fn behaviour_hidden_by_stubs_is_reported() {
-    let text = r#"
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web, namespace: shop}
-spec:
-  selector: {matchLabels: {app: web}}
-  template:
-    metadata: {labels: {app: web}}
-    spec:
-      containers:
-        - name: web
-          image: example.com/web:1
-          livenessProbe: {exec: {command: [check]}}
-          lifecycle: {preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}
-"#;
+    let hooks = "{preStop: {exec: {command: [sh, -c, sleep 5]}}, postStart: {exec: {command: [warm-up]}}}";
+    let container = "name: web, image: 'example.com/web:1', livenessProbe: {exec: {command: [check]}}";
+    let text = &web(&format!("containers: [{{{container}, lifecycle: {hooks}}}]"));
     let hidden = Finding::from(HiddenByStubs {
         jobs: vec![],
         with_exec_probes: vec!["web".into()],
@@ -520,11 +494,7 @@ fn hooks_dropped_by_stubs_are_reported() {
         ("{preStop: {httpGet: {port: 80}}}", true),
         ("{postStart: {exec: {command: [sleep, '5']}}}", true),
     ] {
-        let text = format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web}}, \
-             spec: {{selector: {{matchLabels: {{a: w}}}}, template: {{metadata: {{labels: {{a: w}}}}, \
-             spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
-        );
+        let text = web(&format!("containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]"));
         let remarks = with_stubs(&text).1;
         let is_about_hooks =
             |finding: &Finding| finding.read::<HiddenByStubs>().is_some_and(|hidden| hidden.with_hooks == ["web"]);
@@ -557,11 +527,8 @@ fn server_sidecar_in_a_job_is_reported() {
 
 #[test]
 fn a_missing_secret_that_postgres_reads_whole_gets_its_password() {
-    let text =
-        "{apiVersion: apps/v1, kind: Deployment, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
-        template: {metadata: {labels: {app: db}},
-        spec: {containers: [{name: db, image: 'postgres:16', envFrom: [{secretRef: {name: login}}]}]}}}}";
-    let contract = model(&manifests(text), true).contract;
+    let text = &web("containers: [{name: db, image: 'postgres:16', envFrom: [{secretRef: {name: login}}]}]");
+    let contract = model(&parsed(text), true).contract;
     let keys: Vec<&String> = contract.prerequisites.secrets.iter().flat_map(|secret| secret.values.keys()).collect();
     assert_eq!(keys, ["POSTGRES_PASSWORD"]);
 }

@@ -1,13 +1,8 @@
 //! Tests that severity follows from the consequence, and that findings with the same cause are merged.
 
+use super::{object, policy};
+use crate::fixtures::parsed;
 use crate::lint::{check, one_per_cause};
-use gauntlet_manifests::{Manifest, built_in_kinds, yaml};
-
-fn object(kind: &str, name: &str, rest: &str) -> String {
-    let known = built_in_kinds::all().iter().rfind(|known| known.name == kind);
-    let version = known.map_or("v1", |known| known.api_version);
-    format!("---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, {rest}}}\n")
-}
 
 /// A Deployment with two replicas and the port `http`. `pod` and `container` are extra YAML fields for their specs.
 fn workload(name: &str, pod: &str, container: &str) -> String {
@@ -18,10 +13,6 @@ fn workload(name: &str, pod: &str, container: &str) -> String {
 
 fn service(app: &str, further_port: &str) -> String {
     object("Service", app, &format!("spec: {{selector: {{app: {app}}}, ports: [{{port: 8080}}, {further_port}]}}"))
-}
-
-fn policy(app: &str, rules: &str) -> String {
-    object("NetworkPolicy", app, &format!("spec: {{podSelector: {{matchLabels: {{app: {app}}}}}, {rules}}}"))
 }
 
 fn pdb(app: &str) -> String {
@@ -43,7 +34,7 @@ fn binding(role: &str) -> String {
 #[track_caller]
 fn assert_findings(objects: &[String], expected: &str) {
     let text = workload("cart", "", "") + &objects.concat();
-    let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
+    let manifests = parsed(&text);
     let found = one_per_cause(check(&manifests, &[], |_| None).findings);
     let codes =
         found.into_iter().map(|finding| finding.problem.kind.code + if finding.problem.is_warning { "?" } else { "" });

@@ -177,8 +177,7 @@ fn secret(source: SecretSource<'_>, secret_type: String, values: &BTreeMap<Hidde
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Contract;
-    use gauntlet_manifests::{Manifest, yaml};
+    use crate::fixtures::model;
 
     const SHOP: &str = "
 kind: Pod
@@ -202,16 +201,10 @@ data: {tls.crt: YQ==, tls.key: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:s
 {kind: ConfigMap, metadata: {name: settings}, data: {PORT: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:str]'}}
 ";
 
-    fn model(entries: &str) -> Model {
-        let contract = Contract::parse("system.yaml", &format!("overlays: {{live: {{path: a}}}}\n{entries}")).unwrap();
-        let manifests = Manifest::rendered(&yaml::parse_all("a", SHOP).unwrap());
-        Model::new(contract.for_overlay(None).unwrap(), &manifests, true, &[]).unwrap()
-    }
-
     #[test]
     fn sources_give_way_to_secrets_with_their_keys_and_no_others() {
         for entries in ["", "prerequisites: {}"] {
-            let Model { contract, objects, .. } = model(entries);
+            let Model { contract, objects, .. } = model(entries, SHOP);
             let Prerequisites { sourced, secrets, certificates, .. } = contract.prerequisites;
             assert!(secrets.is_empty());
             assert_eq!(sourced[0].values["password"], sourced[1].values["word"]);
@@ -224,8 +217,7 @@ data: {tls.crt: YQ==, tls.key: 'ENC[AES256_GCM,data:YQ==,iv:Yg==,tag:Yw==,type:s
 
     #[test]
     fn a_value_that_the_contract_gives_is_not_generated() {
-        let model =
-            model("prerequisites: {secrets: [{name: server, namespace: default, values: {word: {literal: a}}}]}");
-        assert!(model.contract.prerequisites.sourced[1].values.is_empty());
+        let entries = "prerequisites: {secrets: [{name: server, namespace: default, values: {word: {literal: a}}}]}";
+        assert!(model(entries, SHOP).contract.prerequisites.sourced[1].values.is_empty());
     }
 }

@@ -142,13 +142,11 @@ fn what_is_missing(secrets: &[String], undefined: &BTreeMap<String, usize>) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixtures;
 
     #[test]
     fn a_generated_storage_class_leaves_only_the_manifests_own_volumes_to_the_scheduler() {
-        let object = |kind: &str, class: &str| {
-            let spec = json!({"storageClassName": class});
-            json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": class}, "spec": spec})
-        };
+        let object = |kind: &str, class: &str| fixtures::object(kind, class, json!({"storageClassName": class}));
         let mut objects = ["disks", "files", "standard"].map(|class| object("PersistentVolumeClaim", class)).to_vec();
         objects.push(object("PersistentVolume", "disks"));
         let manifests = Manifest::rendered(&objects);

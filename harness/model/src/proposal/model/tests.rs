@@ -1,8 +1,7 @@
 //! Tests of what a contract changes in a model, and of the names in it.
 
 use super::{Model, check_names};
-use crate::Contract;
-use gauntlet_manifests::{Manifest, yaml};
+use crate::fixtures::model;
 
 const SHOP: &str = "
 kind: StatefulSet
@@ -29,16 +28,10 @@ spec:
 {apiVersion: a.example/v1, kind: Board, metadata: {name: news, namespace: shop}}
 ";
 
-fn model(entries: &str) -> Model {
-    let contract = Contract::parse("system.yaml", &format!("overlays: {{live: {{path: a}}}}\n{entries}")).unwrap();
-    let manifests = Manifest::rendered(&yaml::parse_all("a", SHOP).unwrap());
-    Model::new(contract.for_overlay(None).unwrap(), &manifests, true, &[]).unwrap()
-}
-
 #[test]
 fn nothing_is_generated_or_left_out_if_the_contract_lists_prerequisites() {
     for (entries, count) in [("promises: [{id: up, says: It is up}]", 1), ("prerequisites: {}", 0)] {
-        let Model { contract, objects, left_out, .. } = model(entries);
+        let Model { contract, objects, left_out, .. } = model(entries, SHOP);
         let classes = objects.iter().filter(|object| object["kind"] == "PriorityClass").count();
         assert_eq!([contract.prerequisites.secrets.len(), classes, left_out.len()], [count; 3], "{entries}");
     }
@@ -52,7 +45,7 @@ fn what_the_contract_states_wins_and_the_manifests_say_the_rest() {
         (format!("workloads: [{{{web}}}]\nsteadyState: {{}}"), 3, 600),
         (format!("workloads: [{{{web}, replicas: 5}}]\nsteadyState: {{within: 5m}}"), 5, 300),
     ] {
-        let contract = model(&entries).contract;
+        let contract = model(&entries, SHOP).contract;
         let deployment = contract.for_overlay(None).unwrap();
         assert_eq!(
             deployment.workloads().map(|workload| deployment.replicas(workload)).collect::<Vec<_>>(),
@@ -86,7 +79,7 @@ fn names_that_stand_for_nothing_are_found() {
         (secret("login", "pasword"), "the Secret `login` has no key `pasword`"),
         ("endpoints: [{service: wbe}]".to_owned(), "no Service is called `wbe`"),
     ] {
-        let model = model(&entries);
+        let model = model(&entries, SHOP);
         let problems = check_names(model.contract.for_overlay(None).unwrap(), &model.objects);
         let problems = problems.err().map(|problems| problems.to_string()).unwrap_or_default();
         assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{entries}: {problems}");

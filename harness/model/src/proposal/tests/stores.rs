@@ -38,6 +38,12 @@ fn a_quorum_that_a_pdb_undercuts_is_omitted_with_a_reason() {
     assert!(text.contains("# left out: a PodDisruptionBudget allows its ready pods to drop to 1"), "{text}");
 }
 
+/// The StatefulSet `db`, with three replicas and these containers.
+fn with_containers(containers: &str) -> String {
+    let main = "[{name: main, image: \"x\", args: [], ports: [{containerPort: 6379}]}]";
+    store("db", "x", 3, "[]", "").replace(main, containers)
+}
+
 #[test]
 fn a_store_is_found_behind_a_sidecar_and_by_its_variables() {
     let kafka = |env: &str| format!("[{{name: k, image: \"confluentinc/cp-kafka:7\", env: [{env}]}}]");
@@ -60,10 +66,7 @@ fn a_store_is_found_behind_a_sidecar_and_by_its_variables() {
         (rabbit, Ok(2)),
         (watched.to_owned(), Ok(2)),
     ] {
-        let all = store("db", "x", 3, "[]", "");
-        let from = all.find("containers: [").unwrap();
-        let to = from + all[from..].find('\n').unwrap();
-        let (text, contract) = proposed(&format!("{}containers: {containers}{}", &all[..from], &all[to..]));
+        let (text, contract) = proposed(&with_containers(&containers));
         match expected {
             Ok(least) => assert_eq!(contract.quorums[0].min_ready.value, least, "{text}"),
             Err(comment) => {
@@ -77,11 +80,7 @@ fn a_store_is_found_behind_a_sidecar_and_by_its_variables() {
 #[test]
 fn the_container_of_a_store_is_the_one_that_does_the_work() {
     let containers = "[{name: exporter, image: x}, {name: rabbit, image: rabbitmq:3, ports: [{containerPort: 5672}]}]";
-    let all = store("db", "x", 3, "[]", "");
-    let from = all.find("containers: [").unwrap();
-    let to = from + all[from..].find('\n').unwrap();
-    let all = format!("{}containers: {containers}{}", &all[..from], &all[to..]);
-    assert_eq!(proposed(&all).1.workloads[0].container.as_deref(), Some("rabbit"));
+    assert_eq!(proposed(&with_containers(containers)).1.workloads[0].container.as_deref(), Some("rabbit"));
 }
 
 #[test]
