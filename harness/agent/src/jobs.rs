@@ -109,7 +109,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 #[derive(Clone)]
 pub struct Jobs {
     server: Config,
-    tables: Tables,
+    pub tables: Tables,
     client: Arc<Mutex<Option<Arc<Client>>>>,
     has_created_tables: Arc<AtomicBool>,
 }
@@ -126,14 +126,11 @@ impl Jobs {
         Ok(Self { server, tables, client: Arc::default(), has_created_tables: Arc::default() })
     }
 
-    /// How many jobs no worker has claimed yet. `None` if the database does not answer.
-    async fn pending(&self) -> Option<u64> {
-        let count = format!("SELECT count(*) FROM {} WHERE status = 'PENDING'", self.tables.jobs);
-        self.query(&count).await.ok()?.first()?.get(0)?.parse().ok()
-    }
-
     /// Runs a statement and returns its rows, or no rows if the tables do not exist.
-    async fn query(&self, statement: &str) -> Result<Vec<SimpleQueryRow>> {
+    ///
+    /// # Errors
+    /// The database rejects the statement, or does not answer.
+    pub async fn query(&self, statement: &str) -> Result<Vec<SimpleQueryRow>> {
         Ok(self.query_if_tables_exist(statement).await?.unwrap_or_default())
     }
 
@@ -191,24 +188,19 @@ pub fn api(path: &str, jobs: Jobs) -> Router {
     Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show)).with_state(jobs)
 }
 
-/// Serves `GET /metrics`, which reports the number of unclaimed jobs as a gauge. The gauge has no sample while the
-/// database does not answer.
-pub fn metrics(gauge: &'static str, jobs: Jobs) -> Router {
-    let text = async move |State(jobs): State<Jobs>| {
-        let sample = jobs.pending().await.map(|pending| format!("{gauge} {pending}\n"));
-        format!("# TYPE {gauge} gauge\n{}", sample.unwrap_or_default())
-    };
-    Router::new().route("/metrics", get(text)).with_state(jobs)
-}
+/// An `Idempotency-Key` that cannot be the id of a job.
+#[derive(Debug, thiserror::Error)]
+#[error("Idempotency-Key must be letters, digits, '-' or '_'")]
+pub struct InvalidKey;
 
 /// The id of a submitted job: its `Idempotency-Key`, or a new UUID.
 ///
 /// # Errors
 /// The key is empty, or has a character that [`is_word`] does not allow.
-pub fn id_of(headers: &HeaderMap) -> Result<String, &'static str> {
+pub fn id_of(headers: &HeaderMap) -> Result<String, InvalidKey> {
     match headers.get("idempotency-key").map(|key| key.to_str()) {
         Some(Ok(key)) if is_word(key) => Ok(key.to_owned()),
-        Some(_) => Err("Idempotency-Key must be letters, digits, '-' or '_'"),
+        Some(_) => Err(InvalidKey),
         None => Ok(uuid::Uuid::new_v4().to_string()),
     }
 }
@@ -220,7 +212,7 @@ async fn submit(State(jobs): State<Jobs>, headers: HeaderMap, _: Bytes) -> Respo
     };
     match jobs.accept(&id).await {
         Ok(()) => (StatusCode::ACCEPTED, Json(json!({"id": id}))).into_response(),
-        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, &format!("{error:#}")),
+        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, error),
     }
 }
 
@@ -237,12 +229,13 @@ async fn show(State(jobs): State<Jobs>, Path(id): Path<String>) -> Response {
             }
             None => refuse(StatusCode::NOT_FOUND, "there is no such job"),
         },
-        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, &format!("{error:#}")),
+        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, error),
     }
 }
 
-fn refuse(status: StatusCode, error: &str) -> Response {
-    (status, Json(json!({"error": error}))).into_response()
+/// A response that gives an error and its causes as JSON.
+pub fn refuse(status: StatusCode, error: impl std::fmt::Display) -> Response {
+    (status, Json(json!({"error": format!("{error:#}")}))).into_response()
 }
 
 /// Whether a text is not empty and has only ASCII letters, digits, `-` and `_`. Such an id is safe in SQL and as the

@@ -11,7 +11,7 @@
 //! - [`confinement`]: reads the security settings of another container; [`attempts`]: tries actions that the other
 //!   container must not be allowed to perform.
 //! - [`listener`]: a generic stub that stands in for a service and answers on its ports; [`jobs`], [`migrations`]: its
-//!   optional job queue and database migrations.
+//!   job queue and database migrations, which a contract turns on with the key `jobs` of an image.
 //! - [`node`]: the privileged node agent, which injects faults into the pods of its node.
 //! - [`dataset`]: the files of backups and volumes.
 //! - `s3_gateway`: lets an S3 server answer for any endpoint and bucket.

@@ -1,7 +1,7 @@
 //! The programs that pods run from Gauntlet's own binary: the agent, and the stubs of the bundled systems.
 //!
 //! For most systems, the agent's general listener is enough as a stub. A system that needs more has its own crate in
-//! `scenarios/systems/<name>/stubs`, and a match arm in [`dispatch`].
+//! `scenarios/systems/<name>/stubs`, and a match arm in [`dispatch`]. What these crates share is in `support/`.
 
 use std::process::ExitCode;
 
@@ -11,7 +11,10 @@ pub fn dispatch() -> Option<ExitCode> {
     if let Some(arguments) = gauntlet_agent::agent_arguments() {
         return Some(gauntlet_agent::dispatch(arguments));
     }
-    let arguments = cordum_stubs::stub_arguments()?;
+    if std::env::args_os().nth(1)? != "stub" {
+        return None;
+    }
+    let arguments: Vec<_> = std::env::args_os().skip(2).collect();
     let name = match &arguments[..] {
         [name] => name.to_str(),
         _ => None,

@@ -50,7 +50,7 @@ fn scenario_files() -> Vec<PathBuf> {
 /// Names of our own crates that a manifest, or a part of it, depends on.
 fn own_dependencies(manifest: &str) -> Vec<String> {
     let is_own = |name: &&str| {
-        let is_listed = ["gauntlet", "test-servers"].contains(name);
+        let is_listed = ["gauntlet", "stub-support", "test-servers"].contains(name);
         is_listed || ["gauntlet-", "embedded-"].iter().any(|start| name.starts_with(start)) || name.ends_with("-stubs")
     };
     let names = manifest.lines().filter_map(|line| line.split(['.', ' ', '=']).next());
@@ -86,7 +86,7 @@ fn crates_depend_only_on_what_the_architecture_allows() {
         ("cluster/providers/kubeconfig", "cluster", &[]),
     ];
     let others = others.map(|(directory, top, further)| (format!("harness/{directory}"), up_to(top), further));
-    let apart: [(&str, &[&str]); 10] = [
+    let apart: [(&str, &[&str]); 11] = [
         // `embedded/traffic` defines network faults as plain data, so that all providers can share them.
         ("harness/embedded/traffic", &["gauntlet-api-formats"]),
         ("harness/embedded/processes", &[]),
@@ -96,11 +96,12 @@ fn crates_depend_only_on_what_the_architecture_allows() {
             "scenarios/stubs",
             &["gauntlet-agent", "cordum-stubs", "gorax-stubs", "kosmos-stubs", "nexus-stubs", "volundr-stubs"],
         ),
-        ("scenarios/systems/cordum/stubs", &["gauntlet-agent"]),
-        ("scenarios/systems/gorax/stubs", &["gauntlet-agent"]),
-        ("scenarios/systems/kosmos/stubs", &["gauntlet-agent"]),
-        ("scenarios/systems/nexus/stubs", &["gauntlet-agent"]),
-        ("scenarios/systems/volundr/stubs", &["gauntlet-agent"]),
+        ("scenarios/stubs/support", &["gauntlet-agent"]),
+        ("scenarios/systems/cordum/stubs", &["gauntlet-agent", "stub-support"]),
+        ("scenarios/systems/gorax/stubs", &["gauntlet-agent", "stub-support"]),
+        ("scenarios/systems/kosmos/stubs", &["gauntlet-agent", "stub-support"]),
+        ("scenarios/systems/nexus/stubs", &["gauntlet-agent", "stub-support"]),
+        ("scenarios/systems/volundr/stubs", &["gauntlet-agent", "stub-support"]),
     ];
     let apart = apart.map(|(directory, further)| (directory.to_owned(), vec![], further));
     for (directory, below, further) in layers.into_iter().chain(others).chain(apart) {

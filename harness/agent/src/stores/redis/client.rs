@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use gauntlet_histories::history::{Operation, OperationGroup, Outcome, Reply, SLOTS, slot_of};
+use gauntlet_histories::history::{Operation, OperationGroup, Outcome, Reply, slot_of};
 use redis::aio::{ConnectionLike, MultiplexedConnection};
-use redis::{Pipeline, RedisResult, Value};
+use redis::{Pipeline, Value};
 use tokio_util::sync::CancellationToken;
 
 use super::attempt::{Attempt, REDIRECTS, refused};
@@ -22,8 +22,6 @@ use crate::client::config::Config;
 use crate::client::recorder::{Completion, Recorder};
 use crate::client::{Client, Workers, changed_keys};
 use crate::lifecycle;
-use crate::settings::env;
-use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// How long to wait until Sentinel knows the replicas. Sentinel asks a primary for its replicas every 10 s, and cannot
 /// promote one that it does not know yet.
@@ -47,7 +45,6 @@ impl Default for RedisConfig {
 
 pub struct RedisClient {
     router: Router,
-    is_cluster: bool,
     config: RedisConfig,
     pause: Duration,
     op_timeout: Duration,
@@ -61,18 +58,16 @@ impl RedisClient {
     /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
         let mut redis_config: RedisConfig = config.store()?;
-        let settings = RedisSettings::from_env(env)?;
-        redis_config.prefix.insert_str(0, &settings.credentials.client.prefix);
+        let router = Router::from_env(config.op_timeout())?;
+        redis_config.prefix.insert_str(0, router.prefix());
         ensure!(
             redis_config.wait_ms < config.op_timeout_ms,
             "store.wait_ms ({}) must be below op_timeout_ms ({}), or every WAIT that is not met times out",
             redis_config.wait_ms,
             config.op_timeout_ms
         );
-        let timeouts = Timeouts { connect: config.op_timeout(), response: config.op_timeout() };
         Ok(Self {
-            is_cluster: settings.is_cluster(),
-            router: Router::new(settings, timeouts),
+            router,
             config: redis_config,
             pause: config.pause(),
             op_timeout: config.op_timeout(),
@@ -92,9 +87,7 @@ impl Client for RedisClient {
     ) -> Result<Workers> {
         lifecycle::retry_until_reached("redis", timeout, &running, || async {
             self.router.refresh().await?;
-            let covered = self.router.map().covered();
-            ensure!(covered >= usize::from(SLOTS), "{covered} of {SLOTS} slots have an owner");
-            Ok(())
+            self.router.complete_map()
         })
         .await?;
         let check_replicas = || self.router.check_replicas_known(self.config.wait_replicas);
@@ -109,7 +102,7 @@ impl Client for RedisClient {
         let mut workers = Workers::new();
         let mut process = 0;
         for (owner, slots) in self.router.map().shards() {
-            let group = match self.is_cluster {
+            let group = match self.router.settings.is_cluster() {
                 true => OperationGroup::Shard(owner.to_owned()),
                 false => OperationGroup::Service("redis".to_owned()),
             };
@@ -249,14 +242,8 @@ fn classify(values: Vec<Value>) -> Attempt {
             Attempt::Done(Completion::ok(Reply::Write { replicas }))
         }
         Some(Err(error)) => refused(&error),
-        other => Attempt::Done(Completion::unknown(format!("redis answered {}", shape(other.as_ref())))),
-    }
-}
-
-fn shape(value: Option<&RedisResult<Value>>) -> &'static str {
-    match value {
-        None => "nothing",
-        Some(_) => "something other than OK",
+        Some(Ok(_)) => Attempt::Done(Completion::unknown("redis answered something other than OK")),
+        None => Attempt::Done(Completion::unknown("redis answered nothing")),
     }
 }
 

@@ -11,8 +11,6 @@ use redis::Value;
 use serde::Serialize;
 
 use super::router::{Range, Router};
-use crate::settings::env;
-use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// The prefix of the keys that test whether a slot range accepts writes. They expire after a minute.
 const PREFIX: &str = "gauntlet-view";
@@ -39,10 +37,9 @@ pub struct NodeView {
 /// # Errors
 /// The environment names no cluster.
 pub async fn view(timeout: Duration) -> Result<View> {
-    let settings = RedisSettings::from_env(env)?;
-    ensure!(settings.is_cluster(), "REDIS_CLUSTER_ADDRESSES is not set; it names the nodes to query");
-    let router = Router::new(settings.clone(), Timeouts { connect: timeout, response: timeout });
-    let nodes = join_all(settings.cluster.iter().map(|node| node_view(&router, node))).await;
+    let router = Router::from_env(timeout)?;
+    ensure!(router.settings.is_cluster(), "REDIS_CLUSTER_ADDRESSES is not set; it names the nodes to query");
+    let nodes = join_all(router.settings.cluster.iter().map(|node| node_view(&router, node))).await;
     // If no node returns a slot map, there are no ranges to write to.
     if let Err(error) = router.refresh().await {
         tracing::warn!("{error:#}");

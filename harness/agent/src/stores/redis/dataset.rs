@@ -3,15 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
-use gauntlet_histories::history::{SLOTS, slot_of};
+use anyhow::{Context, Result};
+use gauntlet_histories::history::slot_of;
 use redis::{Cmd, Pipeline, Value};
 
 use super::router::Router;
 use crate::dataset::bytes;
 use crate::output;
-use crate::settings::env;
-use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// Number of keys of each kind. Their names spread them over the shards.
 const KEYS_PER_KIND: u32 = 45;
@@ -25,22 +23,19 @@ const LASTING_MS: u64 = 3_600_000;
 /// The commands that create one key.
 type KeyCommands = Vec<Cmd>;
 
-pub fn router() -> Result<Router> {
-    let settings = RedisSettings::from_env(env)?;
-    let timeout = Duration::from_secs(5);
-    Ok(Router::new(settings, Timeouts { connect: timeout, response: timeout }))
-}
+pub const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long to retry the first connection. NetworkPolicies may not allow a new pod's traffic yet.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Loads the router's slot map. Retries for a while, since NetworkPolicies may not allow this pod's traffic yet.
-pub async fn admitted(router: &Router) -> Result<()> {
+/// A router with a slot map. Retries for a while, since NetworkPolicies may not allow this pod's traffic yet.
+pub async fn admitted_router() -> Result<Router> {
+    let router = Router::from_env(TIMEOUT)?;
     let until = tokio::time::Instant::now() + ADMITTED_WITHIN;
     loop {
         match router.refresh().await {
             Err(_) if tokio::time::Instant::now() < until => tokio::time::sleep(Duration::from_millis(500)).await,
-            refreshed => return refreshed,
+            refreshed => return refreshed.map(|()| router),
         }
     }
 }
@@ -48,10 +43,8 @@ pub async fn admitted(router: &Router) -> Result<()> {
 /// Writes the dataset. A *cycle* is one numbered version of it. Keys that only the previous cycle has are deleted. Then
 /// waits up to four seconds on each shard for a replica to confirm the writes.
 pub async fn fill(prefix: &str, cycle: u32) -> Result<()> {
-    let router = router()?;
-    admitted(&router).await?;
-    let covered = router.map().covered();
-    ensure!(covered >= usize::from(SLOTS), "{covered} of {SLOTS} slots have an owner");
+    let router = admitted_router().await?;
+    router.complete_map()?;
     let mut by_owner: BTreeMap<String, (u64, Pipeline)> = BTreeMap::new();
     for (key, commands) in keys(prefix, cycle) {
         let owner = router.owner(slot_of(&key)).with_context(|| format!("no node owns the slot of {key}"))?;
@@ -77,8 +70,7 @@ pub async fn fill(prefix: &str, cycle: u32) -> Result<()> {
 
 /// Deletes all keys, including those outside the dataset.
 pub async fn wipe() -> Result<()> {
-    let router = router()?;
-    admitted(&router).await?;
+    let router = admitted_router().await?;
     for owner in router.map().shards().into_keys() {
         let flushed = redis::cmd("FLUSHALL").exec_async(&mut router.connect(owner).await?).await;
         flushed.with_context(|| format!("{owner} does not flush"))?;

@@ -2,9 +2,7 @@
 //! part of a Redis Cluster, the Redis user needs permission only for `INFO`.
 
 use super::cluster_view::fields;
-use super::link::{RedisSettings, Timeouts};
 use super::router::Router;
-use crate::settings::env;
 use anyhow::{Context, Result};
 use redis::FromRedisValue;
 use redis::aio::MultiplexedConnection;
@@ -15,7 +13,7 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 pub async fn describe(address: &str) -> Result<Value> {
-    let router = Router::new(RedisSettings::from_env(env)?, Timeouts { connect: TIMEOUT, response: TIMEOUT });
+    let router = Router::from_env(TIMEOUT)?;
     let connection = &mut router.inspect(address).await?;
     let text: String = ask(connection, "INFO").await?;
     let info = fields(&text);

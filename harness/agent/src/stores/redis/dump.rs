@@ -3,13 +3,13 @@
 use gauntlet_recording::dataset::Snapshot;
 use std::collections::BTreeMap;
 
-use anyhow::{Context, Result, ensure};
-use gauntlet_histories::history::SLOTS;
+use anyhow::{Context, Result};
 use gauntlet_recording::dataset::keys::{Key, KeysDump};
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, FromRedisValue, Value};
 
-use super::dataset::router;
+use super::dataset::TIMEOUT;
+use super::router::Router;
 use crate::dataset::bytes::Summary;
 use crate::output;
 
@@ -18,10 +18,9 @@ const BATCH: usize = 200;
 
 /// Prints the type, digest and expiry of every key that begins with one of the prefixes.
 pub async fn dump(prefixes: &[String]) -> Result<()> {
-    let router = router()?;
+    let router = Router::from_env(TIMEOUT)?;
     router.refresh().await?;
-    let map = router.map();
-    ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
+    let map = router.complete_map()?;
     let mut dump = KeysDump { taken_ms: now_ms(), keys: BTreeMap::new() };
     for owner in map.shards().keys() {
         let mut connection = router.connect(owner).await?;
@@ -101,13 +100,7 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
 
 /// The commands that read a key's whole value. `None` if the key no longer exists.
 fn read_commands(kind: &str, key: &str) -> Option<Vec<Cmd>> {
-    let ask = |arguments: &[&str]| {
-        let mut command = redis::cmd(arguments[0]);
-        for argument in &arguments[1..] {
-            command.arg(*argument);
-        }
-        command
-    };
+    let ask = |words: &[&str]| Cmd::new().arg(words).to_owned();
     match kind {
         "string" => Some(vec![ask(&["GET", key])]),
         "hash" => Some(vec![ask(&["HGETALL", key])]),

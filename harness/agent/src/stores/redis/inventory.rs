@@ -3,14 +3,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use anyhow::{Context, Result, ensure};
-use gauntlet_histories::history::SLOTS;
+use anyhow::{Context, Result};
 use gauntlet_recording::inventory::key_space::{KeySpaces, is_of_gauntlet};
 use gauntlet_recording::inventory::{Inventory, Kind, Retention};
 use redis::aio::MultiplexedConnection;
 use redis::{FromRedisValue, Value};
 
-use super::dataset::{admitted, router};
+use super::dataset::admitted_router;
 
 /// Keys per `SCAN`. Each page blocks the server for a few milliseconds.
 const PAGE: usize = 2000;
@@ -26,10 +25,8 @@ const COLLECTIONS: [(&str, &str, &[&str]); 5] = [
 ];
 
 pub async fn read() -> Result<Inventory> {
-    let router = router()?;
-    admitted(&router).await?;
-    let map = router.map();
-    ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
+    let router = admitted_router().await?;
+    let map = router.complete_map()?;
     let mut databases: BTreeMap<u32, KeySpaces> = BTreeMap::new();
     let mut inventory = Inventory::default();
     for owner in map.shards().into_keys() {

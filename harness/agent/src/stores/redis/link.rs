@@ -5,25 +5,14 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use gauntlet_model::credentials::{ClientCredentials, Credentials};
-use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig, MultiplexedConnection};
-use redis::cluster::ClusterClientBuilder;
-use redis::cluster_async::ClusterConnection;
-use redis::cluster_routing::{Route, SingleNodeRoutingInfo, SlotAddr};
-use redis::io::tcp::TcpSettings;
-use redis::{
-    AsyncConnectionConfig, Client, Cmd, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, Pipeline, RedisFuture,
-    RedisResult, Value,
-};
+use redis::aio::MultiplexedConnection;
+use redis::{AsyncConnectionConfig, Client, ConnectionAddr, ConnectionInfo, IntoConnectionInfo};
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use crate::stores::credentials;
 use crate::tls::{TlsFiles, unverified};
-
-/// `TCP_USER_TIMEOUT`: how long data may stay unacknowledged before the connection counts as broken. A node that loses
-/// power closes no connections, and the redis crate does not reconnect after a response timeout.
-const ACKNOWLEDGED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A password that is redacted in logs.
 #[derive(Clone, PartialEq, Eq)]
@@ -47,13 +36,6 @@ pub struct RedisSettings {
     pub tls: Option<TlsFiles>,
     /// The credentials that the harness has found. Callers pass one set of them to [`Self::open`].
     pub credentials: ClientCredentials,
-}
-
-/// The timeouts for connecting and for each response.
-#[derive(Clone, Copy, Debug)]
-pub struct Timeouts {
-    pub connect: Duration,
-    pub response: Duration,
 }
 
 impl RedisSettings {
@@ -99,15 +81,11 @@ impl RedisSettings {
         self.with_password(&format!("{scheme}://{address}"))
     }
 
-    /// Returns the connection parameters for the single server that `url` names.
+    /// Returns the connection parameters for the server at `url`.
     ///
     /// # Errors
     /// The URL is invalid.
-    pub fn server(&self) -> Result<ConnectionInfo> {
-        self.with_password(&self.url)
-    }
-
-    fn with_password(&self, url: &str) -> Result<ConnectionInfo> {
+    pub fn with_password(&self, url: &str) -> Result<ConnectionInfo> {
         // A URL may carry a password, so errors do not quote it.
         let info = url.into_connection_info().context("the redis address is invalid")?;
         let Some(Secret(password)) = &self.password else { return Ok(info) };
@@ -129,7 +107,7 @@ impl RedisSettings {
     }
 
     /// Opens a dedicated connection to one node. The user, password and TLS settings of `credentials` override those of
-    /// `self`.
+    /// `self`. `timeout` applies to connecting, and to each response.
     ///
     /// # Errors
     /// Connecting failed or timed out, or the credentials were refused.
@@ -137,16 +115,15 @@ impl RedisSettings {
         &self,
         node: &str,
         credentials: &Credentials,
-        timeouts: Timeouts,
+        timeout: Duration,
     ) -> Result<MultiplexedConnection> {
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(timeouts.connect))
-            .set_response_timeout(Some(timeouts.response));
+        let config =
+            AsyncConnectionConfig::new().set_connection_timeout(Some(timeout)).set_response_timeout(Some(timeout));
         // The redis crate's connect timeout covers only the TCP connection, so limit the TLS handshake and the login
         // too.
-        tokio::time::timeout(timeouts.connect, self.log_in(node, credentials, config))
+        tokio::time::timeout(timeout, self.log_in(node, credentials, config))
             .await
-            .map_err(|_| anyhow!("cannot connect to {node} within {:?}", timeouts.connect))?
+            .map_err(|_| anyhow!("cannot connect to {node} within {timeout:?}"))?
             .with_context(|| format!("cannot connect to {node}"))
     }
 
@@ -175,86 +152,6 @@ impl RedisSettings {
         let (connection, driver) = MultiplexedConnection::new_with_config(&user, stream, config).await?;
         tokio::spawn(driver);
         Ok(connection)
-    }
-
-    /// Connects to the cluster, or to the single server.
-    ///
-    /// # Errors
-    /// The settings are invalid, or no server responds.
-    pub async fn connect(&self, timeouts: Timeouts) -> Result<Link> {
-        let tcp = TcpSettings::default().set_user_timeout(ACKNOWLEDGED_WITHIN);
-        if !self.is_cluster() {
-            let config = ConnectionManagerConfig::new()
-                .set_connection_timeout(Some(timeouts.connect))
-                .set_response_timeout(Some(timeouts.response))
-                .set_max_delay(Duration::from_millis(500));
-            let client = self.client(self.server()?.set_tcp_settings(tcp))?;
-            let manager = ConnectionManager::new_with_config(client, config).await.context("redis does not answer")?;
-            return Ok(Link::Single(manager));
-        }
-        let nodes = self.cluster.iter().map(|node| self.node(node)).collect::<Result<Vec<_>>>()?;
-        let mut builder = ClusterClientBuilder::new(nodes)
-            .connection_timeout(timeouts.connect)
-            .response_timeout(timeouts.response)
-            .overall_response_timeout(Some(timeouts.response * 2))
-            .tcp_settings(tcp)
-            .retries(4)
-            .max_retry_wait(500);
-        if let Some(tls) = &self.tls {
-            builder = builder.certs(tls.for_redis()?);
-        }
-        let client = builder.build().context("the redis cluster client could not be set up")?;
-        Ok(Link::Cluster(client.get_async_connection().await.context("the redis cluster does not answer")?))
-    }
-}
-
-/// An auto-reconnecting connection to one server or to a cluster.
-#[derive(Clone)]
-pub enum Link {
-    Single(ConnectionManager),
-    Cluster(ClusterConnection),
-}
-
-impl Link {
-    /// Sends the commands of `pipeline` back to back, on one connection to the node that owns `key`. All commands must
-    /// use that key.
-    ///
-    /// # Errors
-    /// The connection or a command failed.
-    pub async fn on_owner_of(&mut self, key: &str, pipeline: Pipeline) -> RedisResult<Vec<Value>> {
-        let count = pipeline.len();
-        match self {
-            Self::Single(manager) => manager.req_packed_commands(&pipeline, 0, count).await,
-            Self::Cluster(cluster) => {
-                let route = SingleNodeRoutingInfo::SpecificNode(Route::with_key(key, SlotAddr::Master));
-                cluster.route_pipeline(pipeline, 0, count, route).await
-            }
-        }
-    }
-}
-
-impl ConnectionLike for Link {
-    fn req_packed_command<'a>(&'a mut self, cmd: &'a Cmd) -> RedisFuture<'a, Value> {
-        match self {
-            Self::Single(manager) => manager.req_packed_command(cmd),
-            Self::Cluster(cluster) => cluster.req_packed_command(cmd),
-        }
-    }
-
-    fn req_packed_commands<'a>(
-        &'a mut self,
-        cmd: &'a Pipeline,
-        offset: usize,
-        count: usize,
-    ) -> RedisFuture<'a, Vec<Value>> {
-        match self {
-            Self::Single(manager) => manager.req_packed_commands(cmd, offset, count),
-            Self::Cluster(cluster) => cluster.req_packed_commands(cmd, offset, count),
-        }
-    }
-
-    fn get_db(&self) -> i64 {
-        0
     }
 }
 

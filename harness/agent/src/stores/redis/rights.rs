@@ -9,7 +9,7 @@ use gauntlet_model::credentials::Credentials;
 use redis::aio::MultiplexedConnection;
 use redis::{ErrorKind, RedisError};
 
-use super::link::{RedisSettings, Timeouts};
+use super::link::RedisSettings;
 use crate::stores::trial::{ANSWERS_WITHIN, Extent, Refusal, Rights, Trial};
 
 pub struct CredentialsTrial;
@@ -22,9 +22,9 @@ impl Trial for CredentialsTrial {
         mut credentials: Credentials,
         prefixes: &[String],
     ) -> Result<Rights, Refusal> {
-        let timeouts = Timeouts { connect: ANSWERS_WITHIN, response: ANSWERS_WITHIN };
         let settings = RedisSettings::from_env(|_| None)?;
-        let connection = &mut settings.open(&server.to_string(), &credentials, timeouts).await.map_err(refusal)?;
+        let connection =
+            &mut settings.open(&server.to_string(), &credentials, ANSWERS_WITHIN).await.map_err(refusal)?;
         let status_access =
             extent(connection, &["INFO server"], &["CONFIG GET dir", "CLUSTER NODES", "SENTINEL MASTERS"]).await?;
         let mut writes = Err(anyhow!("no key was tried"));

@@ -12,6 +12,7 @@ use anyhow::{Context, Result, bail, ensure};
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
+use gauntlet_histories::history::SLOTS;
 use parking_lot::Mutex;
 use redis::aio::MultiplexedConnection;
 use redis::{ConnectionAddr, FromRedisValue, IntoConnectionInfo, Value};
@@ -20,7 +21,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::sentinel::{self, Watched};
-use crate::stores::redis::link::{RedisSettings, Timeouts};
+use crate::settings::env;
+use crate::stores::redis::link::RedisSettings;
 
 /// After the first node has returned its slot map, the other nodes get this long to return a newer one.
 const LATE_ANSWER_WAIT: Duration = Duration::from_millis(300);
@@ -62,8 +64,9 @@ impl SlotMap {
 /// Finds the node that owns a slot, and connects to nodes. Clones share the slot map.
 #[derive(Clone)]
 pub struct Router {
-    settings: RedisSettings,
-    timeouts: Timeouts,
+    pub settings: RedisSettings,
+    /// The timeout for connecting, and for each response.
+    timeout: Duration,
     map: Arc<Mutex<SlotMap>>,
     stale: Arc<Notify>,
     /// Cached connections for slot queries, to avoid a handshake with every node on each refresh.
@@ -71,12 +74,23 @@ pub struct Router {
 }
 
 impl Router {
-    pub fn new(settings: RedisSettings, timeouts: Timeouts) -> Self {
-        Self { settings, timeouts, map: Arc::default(), stale: Arc::default(), query_connections: Arc::default() }
+    /// # Errors
+    /// As [`RedisSettings::from_env`].
+    pub fn from_env(timeout: Duration) -> Result<Self> {
+        let settings = RedisSettings::from_env(env)?;
+        Ok(Self { settings, timeout, map: Arc::default(), stale: Arc::default(), query_connections: Arc::default() })
     }
 
     pub fn map(&self) -> SlotMap {
         self.map.lock().clone()
+    }
+
+    /// # Errors
+    /// A slot has no owner.
+    pub fn complete_map(&self) -> Result<SlotMap> {
+        let map = self.map();
+        ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
+        Ok(map)
     }
 
     pub fn owner(&self, slot: u16) -> Option<String> {
@@ -105,7 +119,7 @@ impl Router {
         let mut queries: FuturesUnordered<_> = nodes.iter().map(|node| self.query_slots(node)).collect();
         let mut last_error = String::from("no node is known");
         let mut best: Option<SlotMap> = None;
-        let mut until = Instant::now() + self.timeouts.connect + self.timeouts.response;
+        let mut until = Instant::now() + self.timeout * 2;
         while let Ok(Some(answer)) = tokio::time::timeout_at(until, queries.next()).await {
             match answer {
                 Ok(map) => {
@@ -152,8 +166,8 @@ impl Router {
     pub async fn watched(&self) -> Result<Vec<Watched>> {
         let mut queries = Vec::new();
         for address in &self.settings.sentinels {
-            let question = sentinel::query(&self.settings, address, self.timeouts);
-            queries.push(tokio::time::timeout(self.timeouts.response, question));
+            let question = sentinel::query(&self.settings, address, self.timeout);
+            queries.push(tokio::time::timeout(self.timeout, question));
         }
         let answers = join_all(queries).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
         let (views, errors): (Vec<_>, Vec<_>) = answers.partition(Result::is_ok);
@@ -193,7 +207,7 @@ impl Router {
     /// # Errors
     /// Connecting failed or timed out. Nothing was sent.
     pub async fn connect(&self, node: &str) -> Result<MultiplexedConnection> {
-        self.settings.open(node, &self.settings.credentials.client, self.timeouts).await
+        self.settings.open(node, &self.settings.credentials.client, self.timeout).await
     }
 
     /// Like [`Self::connect`], but for the commands `INFO` and `CONFIG`, which the user that writes is often not
@@ -204,7 +218,7 @@ impl Router {
     /// Connecting failed or timed out.
     pub async fn inspect(&self, node: &str) -> Result<MultiplexedConnection> {
         let credentials = &self.settings.credentials;
-        self.settings.open(node, credentials.observer.as_ref().unwrap_or(&credentials.client), self.timeouts).await
+        self.settings.open(node, credentials.observer.as_ref().unwrap_or(&credentials.client), self.timeout).await
     }
 
     /// The prefix of the keys that the user may write.

@@ -1,9 +1,10 @@
 //! Asks a Redis Sentinel for the primary that it watches.
 
-use super::link::{RedisSettings, Secret, Timeouts};
+use super::link::{RedisSettings, Secret};
 use anyhow::{Context, Result, bail};
 use gauntlet_model::credentials::Credentials;
 use std::collections::HashMap;
+use std::time::Duration;
 
 /// What one Sentinel reports about the primary that it watches.
 pub struct Watched {
@@ -16,14 +17,14 @@ pub struct Watched {
 
 /// # Errors
 /// The Sentinel does not answer, or does not watch exactly one primary.
-pub async fn query(settings: &RedisSettings, sentinel: &str, timeouts: Timeouts) -> Result<Watched> {
+pub async fn query(settings: &RedisSettings, sentinel: &str, timeout: Duration) -> Result<Watched> {
     // Sentinels often have no password even if their servers do, and then reject a client that sends one.
     let anonymous = RedisSettings { password: None, ..settings.clone() };
     let client = &settings.credentials.client;
     let guess = || Credentials { tls: client.tls.clone(), ..Credentials::default() };
     // `manager` has the credentials for the Sentinels, if the harness found any.
     let credentials = settings.credentials.manager.clone().unwrap_or_else(guess);
-    let mut connection = anonymous.open(sentinel, &credentials, timeouts).await?;
+    let mut connection = anonymous.open(sentinel, &credentials, timeout).await?;
     let question = redis::cmd("SENTINEL").arg("MASTERS").to_owned();
     let password = client.password.as_ref().or(settings.password.as_ref().map(|Secret(password)| password));
     let all: Vec<HashMap<String, String>> = match (question.query_async(&mut connection).await, password) {

@@ -11,8 +11,9 @@ use axum::serve::ListenerExt;
 use gauntlet_agent::lifecycle::LastClient;
 use gauntlet_agent::settings::{env, millis};
 use gauntlet_agent::stores::nats::link::NatsSettings;
-use gauntlet_agent::stores::redis::link::{Link, RedisSettings, Timeouts};
+use gauntlet_agent::stores::redis::link::RedisSettings;
 use gauntlet_agent::{http_server, lifecycle};
+use stub_support::redis_link::Link;
 use tokio_util::sync::CancellationToken;
 
 use crate::config_cache;
@@ -25,11 +26,6 @@ pub const SYS: (&str, &str) = ("CORDUM_SYS", "sys.>");
 
 /// How often a dependency is probed; the probe timeout is a multiple of this.
 const WATCH_PERIOD: Duration = Duration::from_secs(1);
-
-/// Redis connect (including TLS) and response timeouts. Generous, because reconnecting makes a loaded machine slower
-/// still.
-const REDIS_CONNECT: Duration = Duration::from_secs(5);
-const REDIS_ANSWER: Duration = Duration::from_secs(3);
 
 /// How long JetStream may take to answer, or to acknowledge a message.
 const NATS_ANSWER: Duration = Duration::from_secs(3);
@@ -99,9 +95,8 @@ impl Common {
     /// As [`Common::redis`].
     pub async fn redis_as(&self, name: &'static str) -> Result<(Link, RedisSettings)> {
         let settings = RedisSettings::from_env(env)?;
-        let timeouts = Timeouts { connect: REDIS_CONNECT, response: REDIS_ANSWER };
         let link = lifecycle::retry_until_reached(name, self.startup, &self.shutdown, || async {
-            let mut link = settings.connect(timeouts).await?;
+            let mut link = Link::connect(&settings).await?;
             probe_redis(&mut link).await?;
             Ok::<_, anyhow::Error>(link)
         })
@@ -152,12 +147,10 @@ impl Common {
         health.seen(name, Ok(()));
         tokio::spawn(async move {
             loop {
-                let seen = match tokio::time::timeout(WATCH_PERIOD * 5, ask()).await {
-                    Ok(Ok(())) => Ok(()),
-                    Ok(Err(error)) => Err(format!("{error:#}")),
-                    Err(_) => Err("no answer".into()),
-                };
-                health.seen(name, seen);
+                health.seen(
+                    name,
+                    tokio::time::timeout(WATCH_PERIOD * 5, ask()).await.ok().context("no answer").flatten(),
+                );
                 tokio::select! {
                     () = tokio::time::sleep(WATCH_PERIOD) => {}
                     () = stop.cancelled() => return,
@@ -181,8 +174,5 @@ impl Common {
 
 /// A read that shows that Redis is usable, not merely alive.
 async fn probe_redis(link: &mut Link) -> Result<()> {
-    let config: Option<String> =
-        redis::cmd("GET").arg(config_cache::KEY).query_async(link).await.context("redis does not answer")?;
-    drop(config);
-    Ok(())
+    redis::cmd("GET").arg(config_cache::KEY).exec_async(link).await.context("redis does not answer")
 }

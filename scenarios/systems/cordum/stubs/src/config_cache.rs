@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use gauntlet_agent::stores::redis::link::Link;
+use stub_support::redis_link::Link;
 use tokio_util::sync::CancellationToken;
 
 use crate::jobs::now_ms;

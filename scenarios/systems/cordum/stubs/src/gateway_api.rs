@@ -20,6 +20,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 use axum::{Json, Router};
+use gauntlet_agent::jobs::{InvalidKey, id_of, is_word, refuse};
 use gauntlet_agent::stores::nats::link::stored;
 use gauntlet_agent::websocket;
 use serde::Deserialize;
@@ -93,19 +94,13 @@ fn same(a: &[u8], b: &[u8]) -> bool {
     a.len() == b.len() && a.iter().zip(b).fold(0, |difference, (a, b)| difference | (a ^ b)) == 0
 }
 
-fn refuse(status: StatusCode, error: impl std::fmt::Display) -> Response {
-    (status, Json(json!({"error": error.to_string()}))).into_response()
-}
-
 async fn submit(
     Shared(gateway): Shared<Arc<Gateway>>,
     headers: HeaderMap,
     Json(submission): Json<Submission>,
 ) -> Response {
-    let id = match headers.get("idempotency-key").map(|key| key.to_str()) {
-        Some(Ok(key)) if is_word(key) && key.len() <= 128 => key.to_owned(),
-        Some(_) => return refuse(StatusCode::BAD_REQUEST, "Idempotency-Key must be letters, digits, '-' or '_'"),
-        None => uuid::Uuid::new_v4().to_string(),
+    let Some(id) = id_of(&headers).ok().filter(|id| id.len() <= 128) else {
+        return refuse(StatusCode::BAD_REQUEST, InvalidKey);
     };
     if !is_topic(&submission.topic) {
         return refuse(StatusCode::BAD_REQUEST, "topic must be job.NAME, of letters, digits, '-' or '_'");
@@ -114,7 +109,7 @@ async fn submit(
     match gateway.accept(&job).await {
         Ok(true) => (StatusCode::ACCEPTED, Json(json!({"id": job.id, "state": State::Pending.name()}))).into_response(),
         Ok(false) => refuse(StatusCode::FORBIDDEN, "the safety kernel denies this topic"),
-        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, format!("{error:#}")),
+        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, error),
     }
 }
 
@@ -125,12 +120,8 @@ async fn show(Shared(gateway): Shared<Arc<Gateway>>, Path(id): Path<String>) -> 
     match gateway.jobs.view(&id).await {
         Ok(Some(view)) => Json(view).into_response(),
         Ok(None) => refuse(StatusCode::NOT_FOUND, "there is no such job"),
-        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, format!("{error:#}")),
+        Err(error) => refuse(StatusCode::SERVICE_UNAVAILABLE, error),
     }
-}
-
-fn is_word(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
 
 fn is_topic(text: &str) -> bool {

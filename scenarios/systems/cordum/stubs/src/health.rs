@@ -29,20 +29,20 @@ impl Health {
     }
 
     /// Records the result of a dependency probe.
-    pub fn seen(&self, name: &'static str, outcome: Result<(), String>) {
+    pub fn seen(&self, name: &'static str, outcome: anyhow::Result<()>) {
         let mut dependencies = self.dependencies.lock();
         let dependency =
             dependencies.entry(name).or_insert_with(|| Dependency { usable_at: Instant::now(), error: None });
         if dependency.error.is_none() != outcome.is_ok() {
             match &outcome {
                 Ok(()) => tracing::info!("{name} is usable again"),
-                Err(error) => tracing::warn!("{name} is not usable: {error}"),
+                Err(error) => tracing::warn!("{name} is not usable: {error:#}"),
             }
         }
         if outcome.is_ok() {
             dependency.usable_at = Instant::now();
         }
-        dependency.error = outcome.err();
+        dependency.error = outcome.err().map(|error| format!("{error:#}"));
     }
 
     /// Whether the stub is healthy, and the details.
@@ -54,14 +54,7 @@ impl Health {
             .iter()
             .map(|(name, dependency)| {
                 let gone_ms = gone(dependency).map_or(0, |gone| gone.as_millis() as u64);
-                (
-                    *name,
-                    json!({
-                        "usable": gone_ms == 0 && dependency.error.is_none(),
-                        "gone_ms": gone_ms,
-                        "error": dependency.error,
-                    }),
-                )
+                (*name, json!({"usable": dependency.error.is_none(), "gone_ms": gone_ms, "error": dependency.error}))
             })
             .collect();
         (healthy, json!({"status": if healthy { "ok" } else { "unavailable" }, "dependencies": details}))
@@ -86,7 +79,7 @@ mod tests {
     async fn short_outage_shows_in_the_body_and_a_long_one_in_the_status() {
         let health = Health::new(Duration::from_secs(60));
         health.seen("redis", Ok(()));
-        health.seen("redis", Err("connection refused".into()));
+        health.seen("redis", Err(anyhow::anyhow!("connection refused")));
         tokio::time::advance(Duration::from_secs(30)).await;
         let (healthy, body) = health.report();
         assert!(healthy);

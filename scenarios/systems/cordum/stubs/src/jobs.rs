@@ -9,9 +9,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail};
 use gauntlet_agent::jobs::JobRun;
-use gauntlet_agent::stores::redis::link::Link;
 use redis::{FromRedisValue, Value};
 use serde::{Deserialize, Serialize};
+use stub_support::redis_link::Link;
 
 /// The NATS subject on which a message is published when a job ends.
 pub const ENDED_SUBJECT: &str = "sys.job.ended";
@@ -101,7 +101,7 @@ const END: &str = "local s = redis.call('HGET', KEYS[1], 'state') \
     return {1, ARGV[1]}";
 
 /// KEYS: lock. ARGV: owner.
-const UNLOCK: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
+pub const UNLOCK: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
 /// The jobs' states, as one instance of a service sees them.
 #[derive(Clone)]
@@ -146,7 +146,9 @@ impl Jobs {
         let mut pipeline = redis::pipe();
         pipeline.cmd("EVAL").arg(format!("{IS_TERMINAL}{BEGIN}")).arg(2).arg(key(id)).arg(log_key(id));
         pipeline.arg(self.entry(State::Running));
-        self.first(id, pipeline).await
+        let values = self.run(id, pipeline).await?;
+        String::from_redis_value_ref(values.first().context("redis gave no answer")?)
+            .context("unexpected reply from redis")
     }
 
     /// Logs that this instance gave up the job without ending it. The job's state is unchanged.
@@ -235,12 +237,6 @@ impl Jobs {
 
     fn entry(&self, state: State) -> String {
         format!("{} by {} at {}", state.name(), self.instance, now_ms())
-    }
-
-    async fn first<T: FromRedisValue>(&self, id: &str, pipeline: redis::Pipeline) -> Result<T> {
-        let values = self.run(id, pipeline).await?;
-        let Some(value) = values.first() else { bail!("redis gave no answer") };
-        T::from_redis_value_ref(value).context("unexpected reply from redis")
     }
 
     async fn run(&self, id: &str, pipeline: redis::Pipeline) -> Result<Vec<Value>> {

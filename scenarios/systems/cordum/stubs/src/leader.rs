@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use gauntlet_agent::stores::redis::link::Link;
+use stub_support::redis_link::Link;
 use tokio_util::sync::CancellationToken;
 
-use crate::jobs::{State, now_ms};
+use crate::jobs::{State, UNLOCK, now_ms};
 use crate::worker::Worker;
 
 const LOCK: &str = "cordum:scheduler:leader";
@@ -18,8 +18,6 @@ const LOCK_MS: u64 = 10_000;
 const LEAD: &str = "local owner = redis.call('GET', KEYS[1]) \
     if owner and owner ~= ARGV[1] then return 0 end \
     redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1";
-
-const RESIGN: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
 /// The leader's reconcile interval and the job timeout.
 #[derive(Clone, Copy)]
@@ -54,7 +52,7 @@ pub async fn run(mut link: Link, worker: Arc<Worker>, pace: Pace, instance: Stri
         }
     }
     // Best effort: an unreleased lock expires.
-    let _ = redis::cmd("EVAL").arg(RESIGN).arg(1).arg(LOCK).arg(&instance).query_async::<()>(&mut link).await;
+    let _ = redis::cmd("EVAL").arg(UNLOCK).arg(1).arg(LOCK).arg(&instance).query_async::<()>(&mut link).await;
 }
 
 async fn lead(link: &mut Link, instance: &str) -> Result<bool> {

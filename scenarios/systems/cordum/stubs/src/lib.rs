@@ -82,12 +82,6 @@ struct Cli {
     service: Service,
 }
 
-/// The arguments after `stub`, if this program was started as `PROGRAM stub …`.
-pub fn stub_arguments() -> Option<Vec<OsString>> {
-    let mut arguments = std::env::args_os().skip(1);
-    (arguments.next()? == "stub").then(|| arguments.collect())
-}
-
 /// Runs `stub ARGS…` until TERM. Errors go to standard error; the exit code is 0 after TERM,
 /// 2 for a bad command line, 1 for everything else.
 pub fn dispatch(args: impl IntoIterator<Item = OsString>) -> ExitCode {

@@ -20,7 +20,6 @@ use tonic_prost::ProstCodec;
 use crate::common::Common;
 use crate::config::{self, Decision, Policy};
 use crate::grpc;
-use crate::metrics::Metrics;
 
 const EVALUATE: &str = "/cordum.safety.v1.SafetyKernel/Evaluate";
 
@@ -48,7 +47,7 @@ pub async fn run(common: &Common) -> Result<()> {
     let policy: Policy = config::read("SAFETY_FILE", "safety.yaml")?;
     let _redis = common.redis().await?;
     let _nats = common.jetstream("cordum-safety-kernel").await?;
-    let kernel = Kernel { policy: Arc::new(policy), metrics: common.metrics.clone() };
+    let kernel = Kernel { policy: Arc::new(policy) };
     let address = common.address("GRPC_ADDR", 50051)?;
     grpc::serve(common, address, |routes| routes.add_service(kernel)).await
 }
@@ -56,16 +55,6 @@ pub async fn run(common: &Common) -> Result<()> {
 #[derive(Clone)]
 struct Kernel {
     policy: Arc<Policy>,
-    metrics: Arc<Metrics>,
-}
-
-impl Kernel {
-    fn evaluate(&self, request: &EvaluateRequest) -> EvaluateReply {
-        let (decision, reason) = self.policy.decide(&request.topic);
-        let allowed = decision == Decision::Allow;
-        self.metrics.count("cordum_safety_evaluations_total", &[("decision", if allowed { "allow" } else { "deny" })]);
-        EvaluateReply { allowed, reason }
-    }
 }
 
 impl NamedService for Kernel {
@@ -79,7 +68,8 @@ impl UnaryService<EvaluateRequest> for Kernel {
     type Future = Pending<Result<Response<EvaluateReply>, Status>>;
 
     fn call(&mut self, request: Request<EvaluateRequest>) -> Self::Future {
-        let reply = self.evaluate(request.get_ref());
+        let (decision, reason) = self.policy.decide(&request.get_ref().topic);
+        let reply = EvaluateReply { allowed: decision == Decision::Allow, reason };
         Box::pin(async move { Ok(Response::new(reply)) })
     }
 }

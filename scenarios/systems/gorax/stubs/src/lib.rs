@@ -18,11 +18,12 @@
 
 use anyhow::{Context, Result};
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
-use gauntlet_agent::{lifecycle, listener, settings};
+use gauntlet_agent::settings;
 use std::io::ErrorKind;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::process::ExitCode;
+use stub_support::queue_metrics;
 
 /// The names of the stubs in a contract.
 pub const API: &str = "gorax-api";
@@ -41,24 +42,20 @@ const WORKFLOW_MS: u64 = 80;
 
 /// Runs the API until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_api() -> ExitCode {
-    lifecycle::run_program(API, "info", async {
+    stub_support::serve(API, &[8080], |_| {
         let executions = executions()?;
         let accepting = |path| jobs::api(path, executions.clone());
-        let router = listener::router().merge(accepting("/api/v1/executions")).merge(accepting("/webhooks"));
-        let router = router.merge(jobs::metrics(QUEUE_DEPTH, executions));
-        listener::serve_until(&lifecycle::shutdown_on_signal()?, &[8080], router).await.map(|()| ExitCode::SUCCESS)
+        Ok(accepting("/api/v1/executions").merge(accepting("/webhooks")).merge(queue_metrics(QUEUE_DEPTH, executions)))
     })
 }
 
 /// Runs a worker until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_worker() -> ExitCode {
-    lifecycle::run_program(WORKER, "info", async {
+    stub_support::serve(WORKER, &[8081], |shutdown| {
         let executions = executions()?;
-        let shutdown = lifecycle::shutdown_on_signal()?;
         let pace = Pace { concurrency: concurrency(Path::new(SETTINGS))?, job_ms: WORKFLOW_MS };
-        tokio::spawn(Worker::from_env(pace)?.run(executions.clone(), shutdown.clone()));
-        let router = listener::router().merge(jobs::metrics(QUEUE_DEPTH, executions));
-        listener::serve_until(&shutdown, &[8081], router).await.map(|()| ExitCode::SUCCESS)
+        tokio::spawn(Worker::from_env(pace)?.run(executions.clone(), shutdown));
+        Ok(queue_metrics(QUEUE_DEPTH, executions))
     })
 }
 

@@ -32,7 +32,7 @@ use axum::extract::{Path, State};
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::get;
-use gauntlet_agent::{lifecycle, listener, settings};
+use gauntlet_agent::settings;
 use runtime::Runtime;
 use std::num::NonZeroU16;
 use std::process::ExitCode;
@@ -46,7 +46,7 @@ const PORTS: [u16; 2] = [3000, 3001];
 
 /// Runs the runtime until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_runtime() -> ExitCode {
-    lifecycle::run_program(RUNTIME, "info", async {
+    stub_support::serve(RUNTIME, &PORTS, |_| {
         let instances = settings::env("MAX_INSTANCES").unwrap_or_else(|| "10".to_owned());
         let instances: NonZeroU16 =
             instances.parse().with_context(|| format!("MAX_INSTANCES is {instances:?}, not a positive number"))?;
@@ -54,8 +54,7 @@ pub fn run_runtime() -> ExitCode {
         let runtime = Runtime::new(cache.into(), instances, settings::millis("EXECUTION_MS", 50)?);
         let server = Arc::new(Server { secret: settings::required("JWT_SECRET")?, runtime });
         let own = Router::new().route("/execute/{handler}", get(execute)).route("/metrics", get(metrics));
-        let router = listener::router().merge(own.with_state(server));
-        listener::serve_until(&lifecycle::shutdown_on_signal()?, &PORTS, router).await.map(|()| ExitCode::SUCCESS)
+        Ok(own.with_state(server))
     })
 }
 

@@ -13,7 +13,7 @@
 
 use axum::routing::get_service;
 use gauntlet_agent::jobs::{self, Jobs, Pace, Tables, Worker};
-use gauntlet_agent::{lifecycle, listener, settings};
+use gauntlet_agent::{listener, settings};
 use std::process::ExitCode;
 
 /// The name of the stub in a contract.
@@ -28,14 +28,12 @@ const SESSIONS: &str = "/api/v1/volundr/sessions";
 
 /// Runs the API until TERM. The exit code is 1 if a setting is missing or invalid.
 pub fn run_api() -> ExitCode {
-    lifecycle::run_program(API, "info", async {
+    stub_support::serve(API, &[8080], |shutdown| {
         settings::required("ANTHROPIC_API_KEY")?;
-        let shutdown = lifecycle::shutdown_on_signal()?;
-        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(DATABASE, TABLES)?, shutdown.clone()));
+        tokio::spawn(Worker::from_env(Pace::default())?.run(Jobs::new(DATABASE, TABLES)?, shutdown));
         let general = listener::router();
-        let router = jobs::api(SESSIONS, Jobs::new(DATABASE, TABLES)?)
+        Ok(jobs::api(SESSIONS, Jobs::new(DATABASE, TABLES)?)
             .route(SESSIONS, get_service(general.clone()))
-            .route(&format!("{SESSIONS}/stream"), get_service(general.clone()));
-        listener::serve_until(&shutdown, &[8080], general.merge(router)).await.map(|()| ExitCode::SUCCESS)
+            .route(&format!("{SESSIONS}/stream"), get_service(general)))
     })
 }

@@ -12,7 +12,7 @@ use axum::extract::Path as UrlPath;
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use gauntlet_agent::{jobs, lifecycle, listener};
+use gauntlet_agent::jobs;
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{self, Write};
@@ -29,15 +29,13 @@ type Answer = Result<Json<Value>, (StatusCode, String)>;
 
 /// Runs the broker until TERM.
 pub fn run_skuld() -> ExitCode {
-    lifecycle::run_program(SKULD, "info", async {
-        let own = Router::new().route("/messages", post(accept)).route("/messages/{id}", get(show));
-        let router = listener::router().merge(own);
-        listener::serve_until(&lifecycle::shutdown_on_signal()?, &[8081], router).await.map(|()| ExitCode::SUCCESS)
+    stub_support::serve(SKULD, &[8081], |_| {
+        Ok(Router::new().route("/messages", post(accept)).route("/messages/{id}", get(show)))
     })
 }
 
 async fn accept(headers: HeaderMap, message: Bytes) -> Answer {
-    let id = jobs::id_of(&headers).map_err(|why| (StatusCode::BAD_REQUEST, why.to_owned()))?;
+    let id = jobs::id_of(&headers).map_err(|why| (StatusCode::BAD_REQUEST, why.to_string()))?;
     let answer = Json(json!({"id": id}));
     let stored = tokio::task::spawn_blocking(move || store(Path::new(VOLUME), &id, &message)).await;
     stored.map_err(io::Error::from).flatten().map_err(unavailable)?;
