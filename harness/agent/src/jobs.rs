@@ -41,7 +41,7 @@ use serde_json::json;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client, Config, SimpleQueryMessage, SimpleQueryRow};
+use tokio_postgres::{Client, Config, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
 use crate::settings::{env, millis};
@@ -160,11 +160,7 @@ impl Jobs {
         {
             *client = None;
         }
-        let row = |message| match message {
-            SimpleQueryMessage::Row(row) => Some(row),
-            _ => None,
-        };
-        Ok(answer?.map(|messages| messages.into_iter().filter_map(row).collect()))
+        Ok(answer?.map(postgres_link::rows_in))
     }
 
     async fn client(&self) -> Result<Arc<Client>, tokio_postgres::Error> {

@@ -14,7 +14,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use gauntlet_recording::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use tokio::time::{Instant, sleep};
-use tokio_postgres::{Client, Config, SimpleQueryMessage};
+use tokio_postgres::{Client, Config};
 
 use crate::settings::env;
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
@@ -157,9 +157,6 @@ async fn execute(client: &Client, statements: &str) -> Result<()> {
 /// Runs a query and returns its first value.
 async fn number(client: &Client, query: &str) -> Result<u32> {
     let answer = client.simple_query(query).await.map_err(with_cause)?;
-    let value = answer.iter().find_map(|message| match message {
-        SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
-        _ => None,
-    });
+    let value = postgres_link::rows_in(answer).iter().find_map(|row| row.get(0)?.parse().ok());
     value.with_context(|| format!("the query returned no number: {query}"))
 }

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use async_trait::async_trait;
 use gauntlet_histories::checkers::shared::unsettled;
 use gauntlet_histories::history::{Observation, Operation, OperationGroup, Outcome, Reply, Step};
@@ -99,7 +99,7 @@ fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
 /// # Errors
 /// The history cannot be read or written.
 pub async fn read_back(mut keys: impl Keys, recorder: &Recorder, within: Duration) -> Result<()> {
-    for unsettled_key in unsettled(&recorder.history().context("the history cannot be read")?) {
+    for unsettled_key in unsettled(&recorder.history()?) {
         let deadline = Instant::now() + within;
         let values = loop {
             match keys.apply(&unsettled_key.record, &Step::Read).await.reply {

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use gauntlet_manifests::certificate::ServerCertificate;
 use gauntlet_model::contract::request::Request;
 use serde::Deserialize;
@@ -171,4 +171,14 @@ impl Config {
     pub fn verify_timeout(&self) -> Duration {
         Duration::from_millis(self.verify_timeout_ms)
     }
+}
+
+/// Checks that the name of a client's table needs no quotes in SQL.
+///
+/// # Errors
+/// The name is empty, or has other characters than lowercase letters, digits and `_`.
+pub fn check_table_name(table: &str) -> Result<()> {
+    let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
+    ensure!(!table.is_empty() && table.chars().all(is_plain), "store.table {table:?} must consist of a-z, 0-9 and _");
+    Ok(())
 }

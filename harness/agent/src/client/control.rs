@@ -116,7 +116,7 @@ async fn status(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> A
 }
 
 async fn history(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Result<Response, CommandError> {
-    Ok(([("content-type", "application/jsonl")], sessions.get(&query.session)?.history()?).into_response())
+    Ok(([("content-type", "application/jsonl")], sessions.get(&query.session)?.recorder.text()?).into_response())
 }
 
 async fn peers(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Answer {

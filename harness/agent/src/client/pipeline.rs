@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow};
 use futures::{StreamExt, stream};
 use gauntlet_histories::history::{Dump, JobRun, Observation, Operation, OperationGroup, Outcome, Reply};
 use serde::Deserialize;
@@ -61,14 +61,10 @@ impl PipelineClient {
 
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
         let group = OperationGroup::Service("gateway".to_owned());
-        let mut number = 0_u64;
-        while !running.is_cancelled() {
-            number += 1;
+        for number in (1_u64..).take_while(|_| !running.is_cancelled()) {
             // The name is also the idempotency key, so it must not contain colons.
             let name = format!("{}-{process}-{number}", recorder.client());
-            let id = recorder.invoke(process, &group, Operation::JobSubmit { name: name.clone() })?;
-            let completion = self.submit(&name).await;
-            recorder.complete(id, completion)?;
+            recorder.record(process, &group, Operation::JobSubmit { name: name.clone() }, self.submit(&name)).await?;
             tokio::time::sleep(self.pause).await;
         }
         Ok(())
@@ -166,8 +162,7 @@ impl Client for PipelineClient {
             }
             if is_past_deadline {
                 let error = format!("{} jobs could not be looked up; last seen: {last_error}", remaining.len());
-                recorder.observe(Observation::DumpFailed { dump: Dump::Jobs, error: error.clone() })?;
-                bail!(error);
+                return recorder.fail_dump(Dump::Jobs, error);
             }
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
@@ -191,7 +186,7 @@ impl TrackedJob {
 
 /// Returns the jobs in the history whose submission succeeded or has an unknown outcome.
 fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, TrackedJob>> {
-    let history = recorder.history().context("the history cannot be read")?;
+    let history = recorder.history()?;
     let mut jobs = BTreeMap::new();
     for attempt in history.attempts {
         match (attempt.op, attempt.outcome, attempt.reply) {

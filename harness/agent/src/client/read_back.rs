@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use gauntlet_histories::history::{Dump, Observation, Operation};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -29,22 +29,29 @@ pub async fn values<F: Future<Output = Result<Values>>>(
             Ok(found) => break found,
             Err(why) if Instant::now() >= deadline => {
                 let error = format!("the keys could not be read back; last seen: {why:#}");
-                recorder.observe(Observation::DumpFailed { dump: Dump::Values, error: error.clone() })?;
-                bail!(error);
+                return recorder.fail_dump(Dump::Values, error);
             }
             Err(_) => sleep(PAUSE).await,
         }
     };
-    let attempts = recorder.history().context("the history cannot be read")?.attempts;
-    let written = attempts.into_iter().filter_map(|attempt| match attempt.op {
-        Operation::Write { key, .. } => Some(key),
-        _ => None,
-    });
-    let keys: BTreeSet<String> = written.chain(found.keys().cloned()).collect();
+    let mut keys = written_keys(recorder)?;
+    keys.extend(found.keys().cloned());
     let count = keys.len() as u64;
     for key in keys {
         let (value, revision) = found.remove(&key).unzip();
         recorder.observe(Observation::Value { key, value, revision: revision.flatten() })?;
     }
     recorder.observe(Observation::DumpComplete { dump: Dump::Values, count })
+}
+
+/// The keys that the history has a write for.
+///
+/// # Errors
+/// The history cannot be read.
+pub fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
+    let written = recorder.history()?.attempts.into_iter().filter_map(|attempt| match attempt.op {
+        Operation::Write { key, .. } => Some(key),
+        _ => None,
+    });
+    Ok(written.collect())
 }

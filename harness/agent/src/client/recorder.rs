@@ -7,9 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result};
-use gauntlet_histories::history::{Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp};
+use anyhow::{Context, Result, bail};
+use gauntlet_histories::history::{
+    Dump, Entry, History, Observation, Operation, OperationGroup, Outcome, Reply, Stamp,
+};
 use parking_lot::Mutex;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// The result of an operation.
@@ -75,7 +78,7 @@ struct Tallies {
     groups: BTreeMap<OperationGroup, Tally>,
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, Serialize)]
 struct Tally {
     ok: u64,
     refused: u64,
@@ -91,10 +94,6 @@ impl Tally {
             Outcome::Failed => self.failed += 1,
             Outcome::Unknown => self.unknown += 1,
         }
-    }
-
-    fn json(&self) -> Value {
-        json!({"ok": self.ok, "refused": self.refused, "failed": self.failed, "unknown": self.unknown})
     }
 }
 
@@ -164,6 +163,30 @@ impl Recorder {
         self.write(&Entry::Complete { client: self.client.clone(), id, at, outcome, reply, error })
     }
 
+    /// Records the start of an operation as [`Self::invoke`] does, awaits `send`, and records the result.
+    ///
+    /// # Errors
+    /// The history cannot be written.
+    pub async fn record(
+        &self,
+        process: u32,
+        group: &OperationGroup,
+        op: Operation,
+        send: impl Future<Output = Completion>,
+    ) -> Result<()> {
+        let id = self.invoke(process, group, op)?;
+        self.complete(id, send.await)
+    }
+
+    /// Records that the final state could not be read.
+    ///
+    /// # Errors
+    /// Always: `error`, unless the history cannot be written.
+    pub fn fail_dump(&self, dump: Dump, error: String) -> Result<()> {
+        self.observe(Observation::DumpFailed { dump, error: error.clone() })?;
+        bail!(error)
+    }
+
     /// # Errors
     /// The history cannot be written.
     pub fn observe(&self, seen: Observation) -> Result<()> {
@@ -215,15 +238,14 @@ impl Recorder {
     /// # Errors
     /// A file cannot be read or parsed.
     pub fn history(&self) -> Result<History> {
-        Ok(History::parse(&self.text()?)?)
+        self.text().and_then(|text| Ok(History::parse(&text)?)).context("the history cannot be read")
     }
 
     /// Operation counters, for users and for callers that wait for the client to make progress.
     pub fn status(&self) -> Value {
         let tallies = self.tallies.lock();
-        let groups: BTreeMap<_, _> =
-            tallies.groups.iter().map(|(group, tally)| (group.to_string(), tally.json())).collect();
-        let mut status = tallies.overall.json();
+        let groups: BTreeMap<_, _> = tallies.groups.iter().map(|(group, tally)| (group.to_string(), tally)).collect();
+        let mut status = json!(tallies.overall);
         status["client"] = json!(self.client);
         status["under_way"] = json!(tallies.under_way.len());
         status["groups"] = json!(groups);

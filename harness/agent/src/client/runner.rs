@@ -25,8 +25,8 @@ pub enum Phase {
 
 /// One client and its phase.
 pub struct Runner {
-    client: Arc<dyn Client>,
-    recorder: Arc<Recorder>,
+    pub client: Arc<dyn Client>,
+    pub recorder: Arc<Recorder>,
     start_timeout: Duration,
     /// The DNS names to look up while operations fail.
     names: Vec<String>,
@@ -124,28 +124,6 @@ impl Runner {
         status["error"] = json!(state.error);
         status["defect"] = json!(self.client.defect());
         status
-    }
-
-    /// Asks the store for the status of its members.
-    ///
-    /// # Errors
-    /// The store does not respond, or is of a kind that elects no leader.
-    pub async fn peers(&self) -> Result<Value> {
-        self.client.peers().await
-    }
-
-    /// Returns the whole history as JSON lines.
-    ///
-    /// # Errors
-    /// A file that cannot be read.
-    pub fn history(&self) -> Result<String> {
-        self.recorder.text()
-    }
-
-    /// # Errors
-    /// A file cannot be deleted.
-    pub fn delete_history(&self) -> Result<()> {
-        self.recorder.delete()
     }
 
     fn error(&self) -> Option<String> {

@@ -132,20 +132,6 @@ impl ServicesClient {
         })
     }
 
-    /// Starts the workers, without waiting for the Services to be reachable.
-    fn spawn(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
-        let mut workers = Workers::new();
-        let worker_settings = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
-        for (process, (service, reuses_connection)) in worker_settings.enumerate() {
-            let process = u32::try_from(process).unwrap_or(u32::MAX);
-            recorder.expect(OperationGroup::Service(service.name.clone()));
-            let work =
-                self.clone().work(recorder.clone(), process, service.clone(), reuses_connection, running.clone());
-            workers.spawn(work);
-        }
-        workers
-    }
-
     async fn work(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
@@ -394,13 +380,23 @@ impl ServicesClient {
 
 #[async_trait]
 impl Client for ServicesClient {
+    /// Starts the workers, without waiting for the Services to be reachable.
     async fn start(
         self: Arc<Self>,
         recorder: Arc<Recorder>,
         running: CancellationToken,
         _: Duration,
     ) -> Result<Workers> {
-        Ok(self.spawn(&recorder, &running))
+        let mut workers = Workers::new();
+        let worker_settings = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
+        for (process, (service, reuses_connection)) in worker_settings.enumerate() {
+            let process = u32::try_from(process).unwrap_or(u32::MAX);
+            recorder.expect(OperationGroup::Service(service.name.clone()));
+            let work =
+                self.clone().work(recorder.clone(), process, service.clone(), reuses_connection, running.clone());
+            workers.spawn(work);
+        }
+        Ok(workers)
     }
 
     /// This client keeps no lasting data, so there is nothing to read back.

@@ -51,7 +51,7 @@ impl Sessions {
     pub async fn close(&self, name: &str) -> Result<()> {
         let Some(runner) = self.open.lock().remove(name) else { return Ok(()) };
         runner.stop().await;
-        runner.delete_history()
+        runner.recorder.delete()
     }
 
     /// Asks the store for the status of its members, through the session `name`. If `name` is empty and no unnamed
@@ -62,7 +62,7 @@ impl Sessions {
     pub async fn peers(&self, name: &str) -> Result<serde_json::Value> {
         match self.get(name) {
             Err(_) if name.is_empty() => (self.factory)(&Config::default())?.peers().await,
-            runner => runner?.peers().await,
+            runner => runner?.client.peers().await,
         }
     }
 
@@ -102,7 +102,7 @@ mod tests {
             sessions.open(name, &config).await.unwrap().start().await.unwrap();
         }
         sessions.close("b").await.unwrap();
-        assert_eq!(sessions.get("a").unwrap().history().unwrap().lines().count(), 1);
+        assert_eq!(sessions.get("a").unwrap().recorder.text().unwrap().lines().count(), 1);
         assert!(sessions.get("b").is_err());
         assert_eq!(std::fs::read_dir(directory.path().join("b")).unwrap().count(), 0);
     }

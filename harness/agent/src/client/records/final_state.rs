@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_histories::checkers::shared::{Unsettled, unsettled};
 use gauntlet_histories::history::{Attempt, Dump, History, Observation, Operation, OperationGroup, Outcome, Reply};
@@ -73,7 +73,7 @@ impl RecordsClient {
     /// # Errors
     /// Some records, or the list, could not be read. The failure is also recorded in the history.
     pub(super) async fn read_final_state(&self, recorder: &Recorder) -> Result<()> {
-        let mut history = recorder.history().context("the history cannot be read")?;
+        let mut history = recorder.history()?;
         // If the login has expired, the API may report existing records as missing. So log in again first.
         self.api.log_in().await;
         let server_chooses_ids =
@@ -107,11 +107,8 @@ impl RecordsClient {
             observation.into_iter().try_for_each(|observation| recorder.observe(observation))?;
         }
         if not_read > 0 {
-            return record_failed_dump(
-                recorder,
-                Dump::Values,
-                format!("{not_read} records could not be read; last seen: {last_error}"),
-            );
+            return recorder
+                .fail_dump(Dump::Values, format!("{not_read} records could not be read; last seen: {last_error}"));
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::Values, count: session_records as u64 })?;
         self.count_listed(recorder, &history.attempts).await
@@ -200,7 +197,7 @@ impl RecordsClient {
         let written: Vec<Record> = written.collect();
         let listed = match self.settled_list(&written).await {
             Ok(listed) => listed,
-            Err(error) => return record_failed_dump(recorder, Dump::List, format!("{error:#}")),
+            Err(error) => return recorder.fail_dump(Dump::List, format!("{error:#}")),
         };
         let count = written.len() as u64;
         for Record { value, .. } in written {
@@ -276,9 +273,4 @@ impl RecordsClient {
         let mentions = response.body.matches(&record.value).count() as u32;
         Ok((mentions, self.api.failure(list, &record.values(), &response, "").message()))
     }
-}
-
-fn record_failed_dump(recorder: &Recorder, dump: Dump, error: String) -> Result<()> {
-    recorder.observe(Observation::DumpFailed { dump, error: error.clone() })?;
-    bail!(error)
 }

@@ -48,6 +48,34 @@ impl EtcdClient {
             |pair: KeyValue| (pair.key, (String::from_utf8_lossy(&pair.value).into_owned(), Some(pair.modified)));
         Ok(self.link.list(&self.prefix).await?.into_iter().map(value).collect())
     }
+
+    /// Writes one new key at a time and reads it back, until `running` is cancelled.
+    async fn write(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
+        let writes = OperationGroup::writes("etcd");
+        let reads = OperationGroup::reads("etcd");
+        // The worker writes to the member with this index, and reads from the next one.
+        let mut member = process as usize;
+        for written in (1_u64..).take_while(|_| !running.is_cancelled()) {
+            let key = format!("{}:{process}:{written}", recorder.client());
+            let value = format!("v:{key}");
+            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
+            let id = recorder.invoke(process, &writes, op)?;
+            let put = self.link.put(member, &key, value.as_bytes()).await;
+            let is_written = put.is_ok();
+            recorder.complete(id, completion(put, |revision| Reply::Revision { revision }))?;
+
+            let id = recorder.invoke(process, &reads, Operation::Read { key: key.clone() })?;
+            let read = self.link.revision(member + 1, &key).await;
+            let is_read = read.is_ok();
+            recorder.complete(id, completion(read, |revision| Reply::Read { revision }))?;
+            if !(is_written && is_read) {
+                // Try another member.
+                member += 1;
+            }
+            tokio::time::sleep(self.pause).await;
+        }
+        Ok(())
+    }
 }
 
 #[async_trait]
@@ -62,8 +90,7 @@ impl Client for EtcdClient {
         lifecycle::retry_until_reached("etcd", timeout, &running, || self.link.list(&self.prefix)).await?;
         let mut workers = Workers::new();
         for process in 0..WORKERS {
-            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process, member: process as usize };
-            workers.spawn(writer.run(running.clone()));
+            workers.spawn(self.clone().write(recorder.clone(), process, running.clone()));
         }
         workers.spawn(async move {
             let keys = EtcdKeys { link: &self.link, member: WORKERS as usize };
@@ -87,45 +114,6 @@ impl Client for EtcdClient {
     /// Returns each member's status, and which member it considers the leader.
     async fn peers(&self) -> Result<Value> {
         Ok(self.link.members().await)
-    }
-}
-
-/// A worker that writes one new key at a time, and reads it back.
-struct Writer {
-    client: Arc<EtcdClient>,
-    recorder: Arc<Recorder>,
-    process: u32,
-    /// The index of the member that this worker writes to. The worker reads from the member with the next index.
-    member: usize,
-}
-
-impl Writer {
-    async fn run(mut self, running: CancellationToken) -> Result<()> {
-        let writes = OperationGroup::writes("etcd");
-        let reads = OperationGroup::reads("etcd");
-        let link = self.client.link.clone();
-        let mut written = 0_u64;
-        while !running.is_cancelled() {
-            written += 1;
-            let key = format!("{}:{}:{written}", self.recorder.client(), self.process);
-            let value = format!("v:{key}");
-            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
-            let id = self.recorder.invoke(self.process, &writes, op)?;
-            let put = link.put(self.member, &key, value.as_bytes()).await;
-            let is_written = put.is_ok();
-            self.recorder.complete(id, completion(put, |revision| Reply::Revision { revision }))?;
-
-            let id = self.recorder.invoke(self.process, &reads, Operation::Read { key: key.clone() })?;
-            let read = link.revision(self.member + 1, &key).await;
-            let is_read = read.is_ok();
-            self.recorder.complete(id, completion(read, |revision| Reply::Read { revision }))?;
-            if !(is_written && is_read) {
-                // Try another member.
-                self.member += 1;
-            }
-            tokio::time::sleep(self.client.pause).await;
-        }
-        Ok(())
     }
 }
 

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use async_trait::async_trait;
 use gauntlet_histories::history::{Operation, OperationGroup, Reply, Step};
 use mysql_async::prelude::Queryable;
@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::link::Server;
 use crate::client::changed_keys::{self, Keys};
+use crate::client::config::check_table_name;
 use crate::client::read_back::{self, Values};
 use crate::client::recorder::{Completion, Recorder};
 use crate::client::wrong_answer::is_wrong_answer;
@@ -55,11 +56,7 @@ impl MysqlClient {
     /// As [`Server::from_env`], or the table's name is invalid.
     pub fn new(config: &Config) -> Result<Self> {
         let MysqlConfig { table } = config.store()?;
-        let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-        ensure!(
-            !table.is_empty() && table.chars().all(is_plain),
-            "store.table {table:?} must consist of a-z, 0-9 and _"
-        );
+        check_table_name(&table)?;
         let pause = config.pause();
         let op_timeout = config.op_timeout();
         let verify_timeout = config.verify_timeout();

@@ -16,7 +16,7 @@ pub const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
     AND schema_name NOT LIKE '%lost+found' ORDER BY schema_name";
 
 /// The error codes with which the server denies access to a database or a table.
-const DENIED: [u16; 2] = [1044, 1142];
+pub const DENIED: [u16; 2] = [1044, 1142];
 
 /// Writes the dataset to every database that this user may write to. The first database gets the dataset's version
 /// `cycle`, the next gets `cycle + 1`, and so on. The data thus identifies its database, even in a dump that does not

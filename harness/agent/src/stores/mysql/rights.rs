@@ -8,15 +8,13 @@ use gauntlet_model::credentials::Credentials;
 use mysql_async::Error;
 use mysql_async::prelude::Queryable;
 
+use super::contents::DENIED;
 use super::link::Server;
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
 
 /// Tests for write access without changing anything: the table does not exist, and the server checks the privilege
 /// first.
 const DROP: &str = "DROP TABLE gauntlet_absent";
-
-/// The codes with which access to a database or a table is denied.
-const DENIED: [u16; 2] = [1044, 1142];
 
 pub struct CredentialsTrial;
 

@@ -106,8 +106,7 @@ impl ConsumerClient {
     /// error is returned.
     pub async fn drain(&self, timeout: Duration) -> Result<()> {
         let mut backlog = Backlog::new(Instant::now());
-        let acknowledged =
-            self.recorder.history().context("the history cannot be read")?.last_acknowledged(&self.stream);
+        let acknowledged = self.recorder.history()?.last_acknowledged(&self.stream);
         let mut done_since = None;
         let mut consumer = None;
         loop {

@@ -5,10 +5,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use async_nats::HeaderMap;
+use async_nats::jetstream;
 use async_nats::jetstream::consumer::{AckPolicy, Consumer, pull};
-use async_nats::jetstream::context::GetStreamErrorKind;
 use async_nats::jetstream::stream::Stream;
-use async_nats::jetstream::{self, ErrorCode};
 use futures::StreamExt;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -18,7 +17,7 @@ use crate::lifecycle;
 use crate::output;
 use crate::settings::env;
 use crate::stores::credentials::prefixed;
-use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
+use crate::stores::nats::link::{NatsSettings, ensure_stream, is_missing, stored};
 
 /// The number of messages that each writing of the dataset adds to each stream.
 const MESSAGES_PER_STREAM: usize = 30;
@@ -152,10 +151,6 @@ pub async fn wipe(streams: &[String]) -> Result<()> {
         }
     }
     output::line(format_args!("deleted {}", streams.join(", ")))
-}
-
-pub fn is_missing(kind: &GetStreamErrorKind) -> bool {
-    matches!(kind, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
 }
 
 /// Checks that a replicated stream can be created, accepts a message, and can be deleted. Without JetStream, checks

@@ -1,13 +1,13 @@
 //! Reads streams back from their leaders, as digests.
 
 use anyhow::{Context, Result};
-use async_nats::jetstream::ErrorCode;
-use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
+use async_nats::jetstream::stream::Stream;
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::dataset::streams::{self, Consumer, Message, StreamsDump};
 
-use super::dataset::{CONSUMER, HEADER, connect, is_missing};
+use super::dataset::{CONSUMER, HEADER, connect};
+use super::link::{is_missing, message_at};
 use crate::dataset::bytes::Summary;
 use crate::output;
 
@@ -67,16 +67,8 @@ pub async fn read(stream: &Stream, at_most: usize) -> Result<streams::Stream> {
 
 /// Reads one message as a digest. Returns `None` if there is no message at this sequence number.
 async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)>> {
-    let found = match stream.get_raw_message(sequence).await {
-        Ok(found) => found,
-        Err(error) => {
-            return match error.kind() {
-                RawMessageErrorKind::NoMessageFound => Ok(None),
-                RawMessageErrorKind::JetStream(error) if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
-                _ => Err(error).with_context(|| format!("message {sequence} cannot be read")),
-            };
-        }
-    };
+    let found = message_at(stream, sequence).await.with_context(|| format!("message {sequence} cannot be read"))?;
+    let Some(found) = found else { return Ok(None) };
     let mut summary = Summary::default();
     let mut headers: Vec<(String, Vec<String>)> = found
         .headers

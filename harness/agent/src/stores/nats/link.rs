@@ -4,9 +4,12 @@ use std::future::{Ready, ready};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use async_nats::jetstream::context::CreateStreamErrorKind;
+use async_nats::jetstream::context::{CreateStreamErrorKind, GetStreamErrorKind};
+use async_nats::jetstream::message::StreamMessage;
 use async_nats::jetstream::publish::PublishAck;
-use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy, StorageType, Stream};
+use async_nats::jetstream::stream::{
+    Config, DiscardPolicy, RawMessageError, RawMessageErrorKind, RetentionPolicy, StorageType, Stream,
+};
 use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectOptions, Event, ReconnectToServer, Server, ServerAddr, ServerInfo};
 use gauntlet_model::credentials::{Credentials, is_nkey_seed};
@@ -136,6 +139,20 @@ pub(super) async fn ensure_stream(js: &jetstream::Context, config: Config) -> Re
             js.create_stream(Config { max_bytes: BOUNDED_BYTES, ..config }).await?
         }
         stream => stream?,
+    })
+}
+
+/// Whether JetStream says that it has no such stream.
+pub(super) fn is_missing(kind: &GetStreamErrorKind) -> bool {
+    matches!(kind, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
+}
+
+/// The message at a sequence number, or `None` if there is none.
+pub(super) async fn message_at(stream: &Stream, sequence: u64) -> Result<Option<StreamMessage>, RawMessageError> {
+    stream.get_raw_message(sequence).await.map(Some).or_else(|error| match error.kind() {
+        RawMessageErrorKind::NoMessageFound => Ok(None),
+        RawMessageErrorKind::JetStream(error) if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
+        _ => Err(error),
     })
 }
 

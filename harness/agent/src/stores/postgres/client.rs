@@ -6,12 +6,10 @@
 //!
 //! - [`registers`]: values that are overwritten repeatedly and read concurrently
 //! - [`accounts`]: transfers between accounts whose sum is constant
-//! - [`rows`]: rows that are overwritten, deleted and read
 //! - [`session`]: the connection of a worker
 
 mod accounts;
 mod registers;
-mod rows;
 mod session;
 
 use crate::client::read_back::{self, Values};
@@ -20,21 +18,19 @@ use serde::Deserialize;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use gauntlet_histories::history::{Operation, OperationGroup, Reply};
 use tokio::sync::Mutex;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client as Connection, Config as ConnectionConfig, SimpleQueryMessage};
+use tokio_postgres::{Client as Connection, Config as ConnectionConfig};
 use tokio_util::sync::CancellationToken;
 
-use crate::client::config::Config;
-use crate::client::recorder::{Completion, Recorder};
+use crate::client::config::{Config, check_table_name};
+use crate::client::recorder::Recorder;
 use crate::client::{Client, Workers, changed_keys};
 use crate::lifecycle;
 use crate::stores::postgres::link::{self, with_cause};
-use accounts::{ACCOUNTS, AccountWorker, BALANCE};
-use registers::RegisterWorker;
-use rows::Rows;
+use accounts::{ACCOUNTS, BALANCE};
 use session::Session;
 
 /// Number of transfer workers. More than one, so that they contend for locks.
@@ -73,12 +69,7 @@ impl PostgresClient {
     /// As [`link::settings`], or the table name is not one that [`PostgresConfig`] allows.
     pub fn new(config: &Config) -> Result<Self> {
         let postgres_config: PostgresConfig = config.store()?;
-        let table = &postgres_config.table;
-        let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-        ensure!(
-            !table.is_empty() && table.chars().all(is_plain),
-            "store.table {table:?} must consist of a-z, 0-9 and _"
-        );
+        check_table_name(&postgres_config.table)?;
         Ok(Self {
             connection: link::settings(config.op_timeout())?,
             config: postgres_config,
@@ -114,11 +105,8 @@ impl PostgresClient {
             Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => return Ok(Values::new()),
             answer => answer.map_err(with_cause)?,
         };
-        let row = |message| match message {
-            SimpleQueryMessage::Row(row) => Some((row.get(0)?.to_owned(), (row.get(1)?.to_owned(), None))),
-            _ => None,
-        };
-        Ok(answer.into_iter().filter_map(row).collect())
+        let rows = link::rows_in(answer);
+        Ok(rows.iter().filter_map(|row| Some((row.get(0)?.to_owned(), (row.get(1)?.to_owned(), None)))).collect())
     }
 
     async fn drop_tables(&self) -> Result<()> {
@@ -126,6 +114,22 @@ impl PostgresClient {
         let table = &self.config.table;
         let drop = format!("DROP TABLE IF EXISTS {table}, {table}_registers, {table}_accounts");
         connection.batch_execute(&drop).await.map_err(with_cause)
+    }
+
+    /// Inserts one row at a time, until `running` is cancelled.
+    async fn insert(self: Arc<Self>, recorder: Arc<Recorder>, process: u32, running: CancellationToken) -> Result<()> {
+        let group = OperationGroup::writes("postgres");
+        let mut session = Session::new(&self);
+        for number in (1_u64..).take_while(|_| !running.is_cancelled()) {
+            let key = format!("{}:{process}:{number}", recorder.client());
+            let value = format!("v:{key}");
+            // The key and the value need no escaping: they contain only letters, digits, `-` and `:`.
+            let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.config.table);
+            let op = Operation::Write { key, value, wait: None };
+            recorder.record(process, &group, op, session.execute(&insert, |_| Reply::Committed)).await?;
+            tokio::time::sleep(self.pause).await;
+        }
+        Ok(())
     }
 }
 
@@ -148,61 +152,25 @@ impl Client for PostgresClient {
         let mut workers = Workers::new();
         let insert_workers = self.config.workers;
         for process in 0..insert_workers {
-            let writer = Writer { client: self.clone(), recorder: recorder.clone(), process };
-            workers.spawn(writer.run(running.clone()));
+            workers.spawn(self.clone().insert(recorder.clone(), process, running.clone()));
         }
-        workers.spawn(
-            RegisterWorker::new(&self, &recorder, insert_workers)
-                .run([insert_workers, insert_workers + 1], running.clone()),
-        );
+        workers.spawn(registers::work(self.clone(), recorder.clone(), insert_workers, running.clone()));
         for process in insert_workers + 2..insert_workers + 2 + ACCOUNT_WORKERS {
-            workers.spawn(AccountWorker::new(&self, &recorder, process).run(running.clone()));
+            workers.spawn(accounts::work(self.clone(), recorder.clone(), process, running.clone()));
         }
-        workers.spawn(
-            async move { changed_keys::work(Rows::new(&self), "postgres", &recorder, self.pause, running).await },
-        );
+        workers.spawn(async move {
+            changed_keys::work(Session::new(&self), "postgres", &recorder, self.pause, running).await
+        });
         Ok(workers)
     }
 
     /// Reads back every row, and drops the tables.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         read_back::values(recorder, self.verify_timeout, || self.rows()).await?;
-        changed_keys::read_back(Rows::new(self), recorder, self.verify_timeout).await?;
+        changed_keys::read_back(Session::new(self), recorder, self.verify_timeout).await?;
         if let Err(error) = self.drop_tables().await {
             tracing::warn!("table {} and its related tables could not be dropped: {error:#}", self.config.table);
         }
         Ok(())
-    }
-}
-
-/// One sequential worker that inserts rows.
-struct Writer {
-    client: Arc<PostgresClient>,
-    recorder: Arc<Recorder>,
-    process: u32,
-}
-
-impl Writer {
-    async fn run(self, running: CancellationToken) -> Result<()> {
-        let group = OperationGroup::writes("postgres");
-        let mut session = Session::new(&self.client);
-        let mut written = 0_u64;
-        while !running.is_cancelled() {
-            written += 1;
-            let key = format!("{}:{}:{written}", self.recorder.client(), self.process);
-            let value = format!("v:{key}");
-            let op = Operation::Write { key: key.clone(), value: value.clone(), wait: None };
-            let id = self.recorder.invoke(self.process, &group, op)?;
-            let completion = self.insert(&mut session, &key, &value).await;
-            self.recorder.complete(id, completion)?;
-            tokio::time::sleep(self.client.pause).await;
-        }
-        Ok(())
-    }
-
-    async fn insert(&self, session: &mut Session<'_>, key: &str, value: &str) -> Completion {
-        // The key and the value need no escaping: they contain only letters, digits, `-` and `:`.
-        let insert = format!("INSERT INTO {} (key, value) VALUES ('{key}', '{value}')", self.client.config.table);
-        session.execute(&insert, |_| Reply::Committed).await
     }
 }

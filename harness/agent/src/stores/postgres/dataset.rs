@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use gauntlet_findings::duration::micros;
 use gauntlet_recording::dataset::tables::{OWN, RecoveryMoment};
 use tokio::time::{Instant, sleep};
-use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryRow};
+use tokio_postgres::{Client, SimpleQueryRow};
 use tokio_util::sync::CancellationToken;
 
 use crate::stores::postgres::link::{self, with_cause};
@@ -47,11 +47,7 @@ pub async fn connect() -> Result<Client> {
 /// # Errors
 /// The server rejects the statement or closes the connection.
 pub async fn rows(client: &Client, statement: &str) -> Result<Vec<SimpleQueryRow>> {
-    let row = |message| match message {
-        SimpleQueryMessage::Row(row) => Some(row),
-        _ => None,
-    };
-    Ok(client.simple_query(statement).await.map_err(with_cause)?.into_iter().filter_map(row).collect())
+    client.simple_query(statement).await.map(link::rows_in).map_err(with_cause)
 }
 
 /// Writes the dataset, replacing the previous version. `cycle` is the number of the new version, and determines its

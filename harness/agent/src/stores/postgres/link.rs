@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use gauntlet_model::credentials::Credentials;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio_postgres::config::SslMode;
-use tokio_postgres::{Client, Config, NoTls};
+use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage, SimpleQueryRow};
 
 use super::tls::Rustls;
 use crate::settings::{env, required};
@@ -66,15 +67,12 @@ pub fn system_database_config(url_or_variable: &str) -> Result<Config> {
 
 /// Replaces the `{NAME}` placeholders in a URL with percent-encoded values.
 fn filled(url: &str, value_of: impl Fn(&str) -> Result<String>) -> Result<String> {
-    let encoded = |byte: u8| match byte {
-        b'.' | b'-' | b'_' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
     let mut parts = url.split('{');
     let mut filled = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let (name, rest) = part.split_once('}').with_context(|| format!("{url} lacks a closing brace"))?;
-        filled.extend(value_of(name)?.bytes().map(encoded));
+        filled.extend(utf8_percent_encode(&value_of(name)?, ESCAPED));
         filled.push_str(rest);
     }
     Ok(filled)
@@ -97,6 +95,15 @@ pub(super) async fn connect_with(config: &Config, tls: Rustls) -> Result<Client,
     // The task ends when the client is dropped. Its errors surface through the client.
     tokio::spawn(connection);
     Ok(client)
+}
+
+/// The rows among the server's answers to a query.
+pub fn rows_in(messages: Vec<SimpleQueryMessage>) -> Vec<SimpleQueryRow> {
+    let row = |message| match message {
+        SimpleQueryMessage::Row(row) => Some(row),
+        _ => None,
+    };
+    messages.into_iter().filter_map(row).collect()
 }
 
 /// Appends an error's cause to its message, since `tokio_postgres` leaves the cause out.

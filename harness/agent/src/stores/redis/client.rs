@@ -108,17 +108,9 @@ impl Client for RedisClient {
             };
             // One worker of each shard writes without `WAIT`, and the other sends `WAIT` after each write.
             for wait in [None, Some(self.config.wait_replicas)] {
-                let writer = Writer {
-                    client: self.clone(),
-                    recorder: recorder.clone(),
-                    process,
-                    group: group.clone(),
-                    slots: slots.clone(),
-                    wait,
-                    written: 0,
-                    connection: None,
-                };
-                workers.spawn(writer.run(running.clone()));
+                let writer =
+                    Writer { client: self.clone(), process, slots: slots.clone(), wait, written: 0, connection: None };
+                workers.spawn(writer.run(recorder.clone(), group.clone(), running.clone()));
                 process += 1;
             }
         }
@@ -139,9 +131,7 @@ impl Client for RedisClient {
 /// A worker that writes one new key at a time to one shard.
 struct Writer {
     client: Arc<RedisClient>,
-    recorder: Arc<Recorder>,
     process: u32,
-    group: OperationGroup,
     slots: Vec<(u16, u16)>,
     wait: Option<u32>,
     written: u64,
@@ -149,23 +139,21 @@ struct Writer {
 }
 
 impl Writer {
-    async fn run(mut self, running: CancellationToken) -> Result<()> {
+    async fn run(mut self, recorder: Arc<Recorder>, group: OperationGroup, running: CancellationToken) -> Result<()> {
         while !running.is_cancelled() {
-            let (key, value) = self.next();
+            let (key, value) = self.next(recorder.client());
             let op = Operation::Write { key: key.clone(), value: value.clone(), wait: self.wait };
-            let id = self.recorder.invoke(self.process, &self.group, op)?;
-            let completion = self.write(&key, &value).await;
-            self.recorder.complete(id, completion)?;
+            recorder.record(self.process, &group, op, self.write(&key, &value)).await?;
             tokio::time::sleep(self.client.pause).await;
         }
         Ok(())
     }
 
     /// Returns a new key that hashes to one of this shard's slots, and the value to write to it.
-    fn next(&mut self) -> (String, String) {
+    fn next(&mut self, client: &str) -> (String, String) {
         loop {
             self.written += 1;
-            let unique = format!("{}:{}:{}", self.recorder.client(), self.process, self.written);
+            let unique = format!("{client}:{}:{}", self.process, self.written);
             let key = format!("{}:{unique}", self.client.config.prefix);
             let slot = slot_of(&key);
             if self.slots.iter().any(|(from, to)| (*from..=*to).contains(&slot)) {

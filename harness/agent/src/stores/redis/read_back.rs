@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
-use gauntlet_histories::history::{Dump, Observation, Operation, slot_of};
+use anyhow::{Context, Result, ensure};
+use gauntlet_histories::history::{Dump, Observation, slot_of};
 use redis::aio::ConnectionLike;
 use redis::{FromRedisValue, Value};
 use tokio::time::Instant;
 
 use super::router::Router;
+use crate::client::read_back::written_keys;
 use crate::client::recorder::Recorder;
 
 /// Number of keys per pipeline.
@@ -24,10 +25,7 @@ pub async fn dump(router: &Router, prefix: &str, recorder: &Recorder, timeout: D
     let deadline = Instant::now() + timeout;
     match read_all(router, prefix, recorder, deadline).await {
         Ok(count) => recorder.observe(Observation::DumpComplete { dump: Dump::Values, count }),
-        Err(error) => {
-            recorder.observe(Observation::DumpFailed { dump: Dump::Values, error: format!("{error:#}") })?;
-            Err(error)
-        }
+        Err(error) => recorder.fail_dump(Dump::Values, format!("{error:#}")),
     }
 }
 
@@ -37,9 +35,12 @@ async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: 
     let mut count = 0;
     let mut last_error = String::from("no attempt was finished");
     while !remaining.is_empty() {
-        check_deadline(deadline, || {
-            format!("{} of {} keys could not be read back; last seen: {last_error}", remaining.len(), written.len())
-        })?;
+        ensure!(
+            Instant::now() < deadline,
+            "{} of {} keys could not be read back; last seen: {last_error}",
+            remaining.len(),
+            written.len()
+        );
         if let Err(error) = read_remaining(router, recorder, &mut remaining, &mut count).await {
             last_error = format!("{error:#}");
             tokio::time::sleep(Duration::from_millis(200)).await;
@@ -57,29 +58,10 @@ async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: 
                 }
                 return Ok(count);
             }
-            Err(error) => check_deadline(deadline, || format!("the keys could not be listed; last seen: {error:#}"))?,
+            Err(error) => ensure!(Instant::now() < deadline, "the keys could not be listed; last seen: {error:#}"),
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-}
-
-fn check_deadline(deadline: Instant, problem: impl FnOnce() -> String) -> Result<()> {
-    if Instant::now() >= deadline {
-        bail!(problem());
-    }
-    Ok(())
-}
-
-fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
-    let history = recorder.history().context("the history cannot be read")?;
-    Ok(history
-        .attempts
-        .into_iter()
-        .filter_map(|attempt| match attempt.op {
-            Operation::Write { key, .. } => Some(key),
-            _ => None,
-        })
-        .collect())
 }
 
 /// Reads the remaining keys from their current owners. Keys that cannot be read remain for the next attempt.

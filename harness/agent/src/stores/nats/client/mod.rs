@@ -116,6 +116,56 @@ impl NatsClient {
         *self.jetstream.lock() = Some(js.clone());
         Ok(js)
     }
+
+    /// Publishes one message at a time, until `running` is cancelled.
+    async fn work(
+        self: Arc<Self>,
+        js: jetstream::Context,
+        recorder: Arc<Recorder>,
+        process: u32,
+        running: CancellationToken,
+    ) -> Result<()> {
+        let mut number = 0_u64;
+        let mut is_outcome_known = true;
+        while !running.is_cancelled() {
+            if is_outcome_known {
+                number += 1;
+            }
+            let msg_id = format!("{}:{process}:{number}", recorder.client());
+            let config = &self.config;
+            let op = Operation::Publish {
+                stream: config.stream.clone(),
+                subject: config.subject.clone(),
+                msg_id: msg_id.clone(),
+            };
+            let id = recorder.invoke(process, &OperationGroup::Stream(config.stream.clone()), op)?;
+            let completion = self.publish(&js, &msg_id).await;
+            is_outcome_known = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
+            recorder.complete(id, completion)?;
+            tokio::time::sleep(self.pause).await;
+        }
+        Ok(())
+    }
+
+    async fn publish(&self, js: &jetstream::Context, msg_id: &str) -> Completion {
+        let message = PublishMessage::build().payload(msg_id.to_owned().into()).message_id(msg_id);
+        let acknowledged = async {
+            let sent = js.send_publish(self.config.subject.clone(), message).await?;
+            sent.await
+        };
+        // Add an outer timeout, because the library's ack timeout does not apply while the connection's send buffer is
+        // full.
+        match tokio::time::timeout(self.op_timeout * 2, acknowledged).await {
+            Ok(Ok(ack)) => match stored(ack) {
+                Ok(ack) => Completion::ok(Reply::Publish { sequence: ack.sequence, duplicate: ack.duplicate }),
+                Err(error) => Completion::unknown(error.to_string()),
+            },
+            // "No responders": no stream matched the subject, so the message was not stored.
+            Ok(Err(error)) if error.kind() == PublishErrorKind::StreamNotFound => Completion::failed(error.to_string()),
+            Ok(Err(error)) => Completion::unknown(error.to_string()),
+            Err(_) => Completion::unknown("sending the message timed out"),
+        }
+    }
 }
 
 #[async_trait]
@@ -142,8 +192,7 @@ impl Client for NatsClient {
             workers.spawn(consumer_client.run(running.clone()));
         }
         for process in 0..self.config.workers {
-            let publisher = Publisher { client: self.clone(), recorder: recorder.clone(), js: js.clone(), process };
-            workers.spawn(publisher.run(running.clone()));
+            workers.spawn(self.clone().work(js.clone(), recorder.clone(), process, running.clone()));
         }
         Ok(workers)
     }
@@ -159,58 +208,5 @@ impl Client for NatsClient {
     /// Returns the server name of each member, and the replicas of every stream and consumer as their leaders see them.
     async fn peers(&self) -> Result<serde_json::Value> {
         peers::query(&self.settings, &self.jetstream().await?).await
-    }
-}
-
-/// A worker that publishes one message at a time.
-struct Publisher {
-    client: Arc<NatsClient>,
-    recorder: Arc<Recorder>,
-    js: jetstream::Context,
-    process: u32,
-}
-
-impl Publisher {
-    async fn run(self, running: CancellationToken) -> Result<()> {
-        let mut number = 0_u64;
-        let mut is_outcome_known = true;
-        while !running.is_cancelled() {
-            if is_outcome_known {
-                number += 1;
-            }
-            let msg_id = format!("{}:{}:{number}", self.recorder.client(), self.process);
-            let config = &self.client.config;
-            let op = Operation::Publish {
-                stream: config.stream.clone(),
-                subject: config.subject.clone(),
-                msg_id: msg_id.clone(),
-            };
-            let id = self.recorder.invoke(self.process, &OperationGroup::Stream(config.stream.clone()), op)?;
-            let completion = self.publish(&msg_id).await;
-            is_outcome_known = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
-            self.recorder.complete(id, completion)?;
-            tokio::time::sleep(self.client.pause).await;
-        }
-        Ok(())
-    }
-
-    async fn publish(&self, msg_id: &str) -> Completion {
-        let message = PublishMessage::build().payload(msg_id.to_owned().into()).message_id(msg_id);
-        let acknowledged = async {
-            let sent = self.js.send_publish(self.client.config.subject.clone(), message).await?;
-            sent.await
-        };
-        // Add an outer timeout, because the library's ack timeout does not apply while the connection's send buffer is
-        // full.
-        match tokio::time::timeout(self.client.op_timeout * 2, acknowledged).await {
-            Ok(Ok(ack)) => match stored(ack) {
-                Ok(ack) => Completion::ok(Reply::Publish { sequence: ack.sequence, duplicate: ack.duplicate }),
-                Err(error) => Completion::unknown(error.to_string()),
-            },
-            // "No responders": no stream matched the subject, so the message was not stored.
-            Ok(Err(error)) if error.kind() == PublishErrorKind::StreamNotFound => Completion::failed(error.to_string()),
-            Ok(Err(error)) => Completion::unknown(error.to_string()),
-            Err(_) => Completion::unknown("sending the message timed out"),
-        }
     }
 }

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
-use async_nats::jetstream::ErrorCode;
-use async_nats::jetstream::context::{GetStreamError, GetStreamErrorKind};
-use async_nats::jetstream::stream::{RawMessageErrorKind, Stream};
+use anyhow::{Context, Result, anyhow, ensure};
+use async_nats::jetstream::context::GetStreamError;
+use async_nats::jetstream::stream::Stream;
 use futures::{StreamExt, stream};
 use gauntlet_histories::history::{Dump, Observation};
 use tokio::time::Instant;
@@ -15,6 +14,7 @@ use tokio::time::Instant;
 use super::NatsClient;
 use crate::client::recorder::Recorder;
 use crate::stores::nats::STALE_ANSWERS;
+use crate::stores::nats::link::{is_missing, message_at};
 
 /// Number of concurrent message requests.
 const CONCURRENCY: usize = 16;
@@ -37,8 +37,7 @@ pub async fn dump(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
         Ok(count) => recorder.observe(Observation::DumpComplete { dump, count }),
         Err(last) => {
             let error = format!("stream {name} could not be read within {timeout:?}; last seen: {last:#}");
-            recorder.observe(Observation::DumpFailed { dump, error: error.clone() })?;
-            bail!(error)
+            recorder.fail_dump(dump, error)
         }
     }
 }
@@ -72,18 +71,14 @@ async fn open(client: &NatsClient, name: &str, expected: u64) -> Result<Stream> 
     Ok(stream)
 }
 
-/// Whether JetStream says that it has no such stream.
-fn is_not_found(error: &anyhow::Error) -> bool {
-    let kind = error.downcast_ref::<GetStreamError>().map(GetStreamError::kind);
-    matches!(kind, Some(GetStreamErrorKind::JetStream(error)) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
-}
-
 async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout: Duration) -> Result<u64> {
-    let acknowledged = recorder.history().context("the history cannot be read")?.last_acknowledged(name);
+    let acknowledged = recorder.history()?.last_acknowledged(name);
     let may_be_stale_until = Instant::now() + STALE_ANSWERS;
     let expected = || if Instant::now() < may_be_stale_until { acknowledged } else { 0 };
     let stream = &match retry_until_timeout(timeout, || open(client, name, expected())).await {
-        Err(error) if is_not_found(&error) => return Ok(0),
+        Err(error) if error.downcast_ref().is_some_and(|error: &GetStreamError| is_missing(&error.kind())) => {
+            return Ok(0);
+        }
         opened => opened?,
     };
     let state = &stream.cached_info().state;
@@ -135,24 +130,17 @@ impl Gaps {
 /// Returns the ids of the clients that appear in the history. Messages from any other client, such as an earlier
 /// instance whose history is gone, are ignored. Otherwise they would look like messages that nobody published.
 fn clients(recorder: &Recorder) -> Result<BTreeSet<String>> {
-    let history = recorder.history().context("the history cannot be read")?;
+    let history = recorder.history()?;
     let known = history.attempts.into_iter().map(|attempt| attempt.client);
     Ok(known.chain([recorder.client().to_owned()]).collect())
 }
 
 /// The sequence and id of a message, or `None` if there is none at this sequence.
 async fn read(stream: &Stream, sequence: u64) -> Result<Option<(u64, String)>> {
-    match stream.get_raw_message(sequence).await {
-        Ok(message) => {
-            let id = message.headers.get(async_nats::header::NATS_MESSAGE_ID).map(ToString::to_string);
-            Ok(Some((message.sequence, id.unwrap_or_else(|| format!("without id at {sequence}")))))
-        }
-        Err(error) => match error.kind() {
-            RawMessageErrorKind::NoMessageFound => Ok(None),
-            RawMessageErrorKind::JetStream(error) if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
-            _ => Err(error).with_context(|| format!("message {sequence} could not be read")),
-        },
-    }
+    let found = message_at(stream, sequence).await.with_context(|| format!("message {sequence} could not be read"))?;
+    let Some(message) = found else { return Ok(None) };
+    let id = message.headers.get(async_nats::header::NATS_MESSAGE_ID).map(ToString::to_string);
+    Ok(Some((message.sequence, id.unwrap_or_else(|| format!("without id at {sequence}")))))
 }
 
 #[cfg(test)]

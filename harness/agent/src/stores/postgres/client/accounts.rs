@@ -26,13 +26,6 @@ pub const BALANCE: i64 = 1000;
 /// client would keep the locks of the client's open transaction.
 const IDLE_TIMEOUT_MS: u64 = 5000;
 
-/// A worker that alternates between making a transfer and reading the total of all balances.
-pub struct AccountWorker {
-    client: Arc<PostgresClient>,
-    recorder: Arc<Recorder>,
-    process: u32,
-}
-
 /// A transfer between two different accounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Transfer {
@@ -50,47 +43,39 @@ impl Transfer {
     }
 }
 
-impl AccountWorker {
-    pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, process: u32) -> Self {
-        Self { client: client.clone(), recorder: recorder.clone(), process }
-    }
+/// Alternates between making a transfer and reading the total of all balances, until `running` is cancelled.
+pub async fn work(
+    client: Arc<PostgresClient>,
+    recorder: Arc<Recorder>,
+    process: u32,
+    running: CancellationToken,
+) -> Result<()> {
+    let group = OperationGroup::transactions("postgres");
+    let sum = format!("SELECT coalesce(sum(balance), 0) FROM {}_accounts", client.config.table);
+    let mut session = Session::new(&client);
+    let mut count = 0_u32;
+    while !running.is_cancelled() {
+        let transfer = Transfer::nth(process, count);
+        count = count.wrapping_add(1);
+        let Transfer { from, to, amount } = transfer;
+        let op = Operation::Transfer { from, to, amount };
+        recorder.record(process, &group, op, send(&client, &mut session, transfer)).await?;
 
-    pub async fn run(self, running: CancellationToken) -> Result<()> {
-        let transactions = OperationGroup::transactions("postgres");
-        let mut session = Session::new(&self.client);
-        let mut count = 0_u32;
-        let expected = i64::from(ACCOUNTS) * BALANCE;
-        while !running.is_cancelled() {
-            let transfer = Transfer::nth(self.process, count);
-            count = count.wrapping_add(1);
-            let Transfer { from, to, amount } = transfer;
-            let op = Operation::Transfer { from, to, amount };
-            let id = self.recorder.invoke(self.process, &transactions, op)?;
-            let completion = self.transfer(&mut session, transfer).await;
-            self.recorder.complete(id, completion)?;
-
-            let id = self.recorder.invoke(self.process, &transactions, Operation::Total { expected })?;
-            let completion = self.total(&mut session).await;
-            self.recorder.complete(id, completion)?;
-            tokio::time::sleep(self.client.pause).await;
-        }
-        Ok(())
+        let total = session.execute(&sum, |values| Reply::Total { total: number(&values).unwrap_or_default() });
+        recorder.record(process, &group, Operation::Total { expected: i64::from(ACCOUNTS) * BALANCE }, total).await?;
+        tokio::time::sleep(client.pause).await;
     }
+    Ok(())
+}
 
-    async fn transfer(&self, session: &mut Session<'_>, transfer: Transfer) -> Completion {
-        let connection = match session.take().await {
-            Ok(connection) => connection,
-            Err(completion) => return completion,
-        };
-        let table = format!("{}_accounts", self.client.config.table);
-        let answer = timeout(self.client.op_timeout, commit_or_roll_back(&connection, &table, transfer)).await;
-        session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
-    }
-
-    async fn total(&self, session: &mut Session<'_>) -> Completion {
-        let sum = format!("SELECT coalesce(sum(balance), 0) FROM {}_accounts", self.client.config.table);
-        session.execute(&sum, |values| Reply::Total { total: number(&values).unwrap_or_default() }).await
-    }
+async fn send(client: &PostgresClient, session: &mut Session<'_>, transfer: Transfer) -> Completion {
+    let connection = match session.take().await {
+        Ok(connection) => connection,
+        Err(completion) => return completion,
+    };
+    let table = format!("{}_accounts", client.config.table);
+    let answer = timeout(client.op_timeout, commit_or_roll_back(&connection, &table, transfer)).await;
+    session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
 }
 
 /// Commits a transfer, or rolls it back on error.
@@ -114,7 +99,7 @@ async fn statements(connection: &Connection, table: &str, transfer: Transfer) ->
     let mut to_balance = 0;
     for account in [from.min(to), from.max(to)] {
         let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");
-        let balance = number(&values(&connection.simple_query(&lock).await?)).unwrap_or_default();
+        let balance = number(&values(connection.simple_query(&lock).await?)).unwrap_or_default();
         *(if account == from { &mut from_balance } else { &mut to_balance }) = balance;
     }
     for (account, balance) in [(from, from_balance - amount), (to, to_balance + amount)] {

@@ -9,86 +9,61 @@ use tokio_util::sync::CancellationToken;
 
 use super::PostgresClient;
 use super::session::Session;
-use crate::client::recorder::{Completion, Recorder};
+use crate::client::recorder::Recorder;
 
 /// The reader reconnects this often, like a newly started client, since the Service may route it to another server. It
 /// does not reconnect for every read, because each login costs the server a new process.
 const RECONNECTS_EVERY: Duration = Duration::from_secs(1);
 
-/// A register with an independent writer and reader: one continues while the other is blocked.
-pub struct RegisterWorker {
+/// Runs an independent writer and reader: one continues while the other is blocked. In the history, the writer has the
+/// number `writer`, and the reader the next one.
+pub async fn work(
     client: Arc<PostgresClient>,
     recorder: Arc<Recorder>,
-    register: String,
-}
-
-impl RegisterWorker {
-    pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, writer: u32) -> Self {
-        // Use a new register after each restart of the client, since the version numbers start again too.
-        let register = format!("{}:{writer}", recorder.client());
-        Self { client: client.clone(), recorder: recorder.clone(), register }
-    }
-
-    /// Runs the writer and the reader. `writer` and `reader` are the numbers that identify them in the history.
-    pub async fn run(self, [writer, reader]: [u32; 2], running: CancellationToken) -> Result<()> {
-        tokio::try_join!(self.run_writer(writer, &running), self.run_reader(reader, &running))?;
-        Ok(())
-    }
-
-    async fn run_writer(&self, process: u32, running: &CancellationToken) -> Result<()> {
+    writer: u32,
+    running: CancellationToken,
+) -> Result<()> {
+    // Use a new register after each restart of the client, since the version numbers start again too.
+    let register = format!("{}:{writer}", recorder.client());
+    let table = &client.config.table;
+    let writing = async {
         let group = OperationGroup::writes("postgres");
-        let mut session = Session::new(&self.client);
-        let mut version = 0_u64;
-        while !running.is_cancelled() {
-            version += 1;
-            let op = Operation::SetRegister { register: self.register.clone(), version };
-            let id = self.recorder.invoke(process, &group, op)?;
-            let completion = self.write(&mut session, version).await;
-            self.recorder.complete(id, completion)?;
-            tokio::time::sleep(self.client.pause).await;
+        let mut session = Session::new(&client);
+        for version in (1_u64..).take_while(|_| !running.is_cancelled()) {
+            // A delayed write that has already timed out must not overwrite a newer version.
+            let write = format!(
+                "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \
+                 ON CONFLICT (name) DO UPDATE SET version = excluded.version WHERE old.version < excluded.version"
+            );
+            let op = Operation::SetRegister { register: register.clone(), version };
+            recorder.record(writer, &group, op, session.execute(&write, |_| Reply::Committed)).await?;
+            tokio::time::sleep(client.pause).await;
         }
-        Ok(())
-    }
-
-    async fn run_reader(&self, process: u32, running: &CancellationToken) -> Result<()> {
+        anyhow::Ok(())
+    };
+    let reading = async {
         let group = OperationGroup::reads("postgres");
-        let mut session = Session::new(&self.client);
+        let read = format!("SELECT version FROM {table}_registers WHERE name = '{register}'");
+        let mut session = Session::new(&client);
         let mut renewed = Instant::now();
         while !running.is_cancelled() {
             let reconnects = renewed.elapsed() >= RECONNECTS_EVERY;
             if reconnects {
                 session.renew();
             }
-            let id =
-                self.recorder.invoke(process, &group, Operation::ReadRegister { register: self.register.clone() })?;
-            let completion = self.read(&mut session).await;
+            let send =
+                session.execute(&read, |values| Reply::Register { version: number(&values).map(i64::unsigned_abs) });
+            recorder.record(writer + 1, &group, Operation::ReadRegister { register: register.clone() }, send).await?;
             // Start the interval only after the login. Otherwise, with a slow server, every read would need a new
             // login.
             if reconnects {
                 renewed = Instant::now();
             }
-            self.recorder.complete(id, completion)?;
-            tokio::time::sleep(self.client.pause).await;
+            tokio::time::sleep(client.pause).await;
         }
-        Ok(())
-    }
-
-    async fn write(&self, session: &mut Session<'_>, version: u64) -> Completion {
-        let table = &self.client.config.table;
-        let register = &self.register;
-        // A delayed write that has already timed out must not overwrite a newer version.
-        let write = format!(
-            "INSERT INTO {table}_registers AS old (name, version) VALUES ('{register}', {version}) \
-             ON CONFLICT (name) DO UPDATE SET version = excluded.version WHERE old.version < excluded.version"
-        );
-        session.execute(&write, |_| Reply::Committed).await
-    }
-
-    async fn read(&self, session: &mut Session<'_>) -> Completion {
-        let read =
-            format!("SELECT version FROM {}_registers WHERE name = '{}'", self.client.config.table, self.register);
-        session.execute(&read, |values| Reply::Register { version: number(&values).map(i64::unsigned_abs) }).await
-    }
+        anyhow::Ok(())
+    };
+    tokio::try_join!(writing, reading).map(drop)
 }
 
 /// The number that a query has returned, or `None` if there is no row.

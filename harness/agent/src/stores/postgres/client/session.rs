@@ -1,15 +1,17 @@
 //! One worker's connection, reopened when it is lost or reaches a replica. Also maps responses to operation outcomes.
 
-use gauntlet_histories::history::Reply;
+use async_trait::async_trait;
+use gauntlet_histories::history::{Reply, Step};
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client as Connection, Error, SimpleQueryMessage};
 
 use super::PostgresClient;
+use crate::client::changed_keys::{self, Keys};
 use crate::client::recorder::Completion;
 use crate::client::wrong_answer::is_wrong_answer;
-use crate::stores::postgres::link::with_cause;
+use crate::stores::postgres::link::{rows_in, with_cause};
 
 pub struct Session<'a> {
     client: &'a PostgresClient,
@@ -30,7 +32,7 @@ impl<'a> Session<'a> {
             Err(completion) => return completion,
         };
         let answer = timeout(self.client.op_timeout, connection.simple_query(statement)).await;
-        self.finish(connection, answer.map(|answer| answer.map(|messages| reply(values(&messages))))).await
+        self.finish(connection, answer.map(|answer| answer.map(|messages| reply(values(messages))))).await
     }
 
     /// Takes the connection out of the session for one operation, and connects first if needed. Hand the connection
@@ -88,18 +90,22 @@ impl<'a> Session<'a> {
     }
 }
 
+#[async_trait]
+impl Keys for Session<'_> {
+    async fn apply(&mut self, key: &str, step: &Step) -> Completion {
+        let statement = changed_keys::statement(&self.client.config.table, "key", key, step);
+        self.execute(&statement, |values| changed_keys::reply(step, values)).await
+    }
+}
+
 fn failed(error: Error) -> Completion {
     let is_wrong = is_wrong_answer(&error);
     Completion::failed(with_cause(error).to_string()).wrong_if(is_wrong)
 }
 
 /// The first column of each row.
-pub fn values(messages: &[SimpleQueryMessage]) -> Vec<String> {
-    let value = |message: &SimpleQueryMessage| match message {
-        SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
-        _ => None,
-    };
-    messages.iter().filter_map(value).collect()
+pub fn values(messages: Vec<SimpleQueryMessage>) -> Vec<String> {
+    rows_in(messages).iter().filter_map(|row| row.get(0).map(str::to_owned)).collect()
 }
 
 /// Whether the server rejected the statement, so that it had no effect. A `FATAL` error or a closed connection does not
