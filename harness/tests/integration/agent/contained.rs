@@ -8,8 +8,7 @@ use gauntlet_histories::checkers::{Anomaly, Conclusion, nats, writes};
 use gauntlet_histories::history::History;
 use serde_json::json;
 use test_servers::agent::Client;
-use test_servers::contained::{Data, Server, require_all};
-use test_servers::wait_until;
+use test_servers::contained::{Data, Server};
 
 use super::AGENT;
 
@@ -21,27 +20,10 @@ const SOON: Duration = Duration::from_secs(30);
 /// There are no replicas, so all writes are `plain`: none waits for a replica's confirmation.
 const NEEDS: Needs = Needs { plain: ENOUGH, waited: 0 };
 
-fn redis_client(server: &Server) -> Client {
-    let client = AGENT.client("redis", &server.env(), json!({}));
+fn client(kind: &str, server: &Server) -> Client {
+    let client = AGENT.client(kind, &server.env(), json!({}));
     client.await_ok(ENOUGH, SOON);
     client
-}
-
-fn nats_client(server: &Server) -> Client {
-    let client = AGENT.client("nats", &server.env(), json!({}));
-    client.await_ok(ENOUGH, SOON);
-    client
-}
-
-/// Waits for a failed or unanswered request, which proves that the fault took effect.
-fn await_unanswered(client: &Client) {
-    let unanswered =
-        |status: &serde_json::Value| status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
-    let before = unanswered(&client.status());
-    wait_until("requests go without an answer", SOON, || {
-        let status = client.status();
-        if unanswered(&status) > before { Ok(()) } else { Err(status.to_string()) }
-    });
 }
 
 fn go_on(client: &Client) -> History {
@@ -60,21 +42,19 @@ fn assert_nats_kept(history: &History) {
 }
 
 fn redis_that_is_stopped_and_started_loses_nothing() {
-    require_all();
     let server = Server::redis(Data::OnDisk);
-    let client = redis_client(&server);
+    let client = client("redis", &server);
     server.stop();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start();
     assert_redis_kept(&go_on(&client));
 }
 
 fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
-    require_all();
     let server = Server::redis(Data::InMemory);
-    let client = redis_client(&server);
+    let client = client("redis", &server);
     server.pause();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.unpause();
     let history = go_on(&client);
     assert_redis_kept(&history);
@@ -82,21 +62,19 @@ fn redis_that_pauses_leaves_requests_unanswered_and_loses_nothing() {
 }
 
 fn redis_that_is_killed_keeps_what_it_wrote_to_disk() {
-    require_all();
     let server = Server::redis(Data::OnDisk);
-    let client = redis_client(&server);
+    let client = client("redis", &server);
     server.kill();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start();
     assert_redis_kept(&go_on(&client));
 }
 
 fn data_loss_of_a_killed_in_memory_redis_is_detected() {
-    require_all();
     let server = Server::redis(Data::InMemory);
-    let client = redis_client(&server);
+    let client = client("redis", &server);
     server.kill();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start();
     let report = writes::check(&go_on(&client), NEEDS);
     assert!(report.plain.lost >= ENOUGH, "{report:?}");
@@ -105,41 +83,37 @@ fn data_loss_of_a_killed_in_memory_redis_is_detected() {
 }
 
 fn nats_that_is_stopped_and_started_loses_nothing() {
-    require_all();
     let server = Server::nats();
-    let client = nats_client(&server);
+    let client = client("nats", &server);
     server.stop();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start();
     assert_nats_kept(&go_on(&client));
 }
 
 fn nats_that_pauses_leaves_publishes_unanswered_and_loses_nothing() {
-    require_all();
     let server = Server::nats();
-    let client = nats_client(&server);
+    let client = client("nats", &server);
     server.pause();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.unpause();
     assert_nats_kept(&go_on(&client));
 }
 
 fn nats_that_is_killed_keeps_what_it_acknowledged() {
-    require_all();
     let server = Server::nats();
-    let client = nats_client(&server);
+    let client = client("nats", &server);
     server.kill();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start();
     assert_nats_kept(&go_on(&client));
 }
 
 fn data_loss_of_nats_restarted_without_its_stream_is_detected() {
-    require_all();
     let mut server = Server::nats();
-    let client = nats_client(&server);
+    let client = client("nats", &server);
     server.kill();
-    await_unanswered(&client);
+    client.await_unsuccessful(1, SOON);
     server.start_empty();
     // Recreates a stream of the same name, without the acknowledged messages.
     drop(AGENT.client("nats", &server.env(), json!({"client": "other"})));

@@ -8,14 +8,11 @@ use gauntlet_recording::dataset::revisions::RevisionsDump;
 use serde_json::{Value, json};
 use test_servers::agent::Client;
 use test_servers::etcd::Cluster;
-use test_servers::{require, stdout_of, wait_until};
-
-const PROGRAMS: [&str; 2] = ["etcd", "etcdctl"];
+use test_servers::{stdout_of, wait_until};
 
 const NEEDS: writes::Needs = writes::Needs { plain: 100, waited: 0 };
 
 fn without_a_quorum_nothing_is_acknowledged_and_everything_is_kept() {
-    require(&PROGRAMS);
     let mut cluster = Cluster::start(3);
     let client = AGENT.client("etcd", &cluster.env(), json!({}));
     client.await_ok(100, Duration::from_secs(30));
@@ -53,7 +50,6 @@ fn dataset(cluster: &Cluster, words: &[&str]) {
 }
 
 fn known_keys_have_their_revisions_again_once_restored() {
-    require(&PROGRAMS);
     let mut cluster = Cluster::start(1);
     let directory = tempfile::tempdir().unwrap();
     let dump = |cluster: &Cluster| -> RevisionsDump {

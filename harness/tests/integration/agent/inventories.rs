@@ -5,7 +5,7 @@ use std::process::Command;
 use super::{AGENT, PROGRAM};
 use gauntlet_recording::inventory::Inventory;
 use gauntlet_recording::inventory::row_sample::RowSample;
-use test_servers::{etcd, nats, postgres, redis, require, stdout_of};
+use test_servers::{etcd, nats, postgres, redis, stdout_of};
 
 /// Writes the test dataset, and returns a line for each item of the inventory.
 fn items(protocol: &str, env: &[(String, String)]) -> Vec<String> {
@@ -21,7 +21,6 @@ fn items(protocol: &str, env: &[(String, String)]) -> Vec<String> {
 }
 
 fn postgres_lists_tables_sequences_and_large_objects() {
-    require(&["pg_ctlcluster"]);
     let server = postgres::Server::start();
     server.query(
         "CREATE TABLE orders (id serial); INSERT INTO orders SELECT FROM generate_series(1, 7);
@@ -38,7 +37,6 @@ fn postgres_lists_tables_sequences_and_large_objects() {
 }
 
 fn postgres_samples_rows_by_their_primary_key_if_they_have_one() {
-    require(&["pg_ctlcluster"]);
     let server = postgres::Server::start();
     server.query(
         "CREATE TABLE keyed (id int PRIMARY KEY, online bool); INSERT INTO keyed VALUES (1, true), (2, true);
@@ -56,7 +54,6 @@ fn postgres_samples_rows_by_their_primary_key_if_they_have_one() {
 }
 
 fn redis_lists_key_spaces_without_the_names_of_keys() {
-    require(&["redis-server", "redis-cli"]);
     let server = redis::Single::start();
     for command in [
         "MSET cart:alice 1 cart:bob 1 9f3b2 1",
@@ -78,7 +75,6 @@ fn redis_lists_key_spaces_without_the_names_of_keys() {
 }
 
 fn nats_lists_streams_buckets_and_durable_consumers() {
-    require(&["nats-server"]);
     let server = nats::Nats::single();
     for command in [
         "stream add ORDERS --subjects orders.* --defaults",
@@ -95,7 +91,6 @@ fn nats_lists_streams_buckets_and_durable_consumers() {
 }
 
 fn etcd_lists_key_spaces_and_takes_keys_with_a_lease_for_a_cache() {
-    require(&["etcd", "etcdctl"]);
     let server = etcd::Cluster::start(1);
     let env = server.env();
     let etcdctl = |command: &str| {

@@ -8,11 +8,10 @@ use gauntlet_histories::checkers::jobs::{Report, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, job_runs};
 use serde_json::json;
 use test_servers::postgres::Server;
-use test_servers::{Process, free_port, require, strings, wait_until};
+use test_servers::{Process, free_port, strings, wait_until};
 
 /// Kills and restarts one worker while another keeps running, and returns the checkers' report.
 fn after_a_loss(worker: &[(&str, &str)]) -> Report {
-    require(&["pg_ctlcluster"]);
     let database = Server::start();
     let directory = tempfile::tempdir().unwrap();
     let port = free_port();
@@ -66,7 +65,6 @@ fn jobs_that_are_run_twice_and_end_once_are_found() {
 
 /// An idle worker must not recreate the tables, since a restore fails if its tables already exist.
 fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
-    require(&["pg_ctlcluster"]);
     let database = Server::start();
     let directory = tempfile::tempdir().unwrap();
     let port = free_port();

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::PROGRAM;
 use gauntlet_recording::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
 use test_servers::postgres::Server;
-use test_servers::{Process, require, strings};
+use test_servers::{Process, strings};
 
 fn migrate(name: &str, directory: &Path, database: &Server, settings: &[(&str, &str)]) -> Process {
     let url = format!("postgresql://postgres@127.0.0.1:{}/postgres", database.port);
@@ -21,7 +21,6 @@ fn migrate(name: &str, directory: &Path, database: &Server, settings: &[(&str, &
 }
 
 fn another_run_completes_what_a_failed_one_has_begun() {
-    require(&["pg_ctlcluster"]);
     let database = Server::start();
     let directory = tempfile::tempdir().unwrap();
     let mut failed = migrate("failed", directory.path(), &database, &[(FAILS, "yes")]);

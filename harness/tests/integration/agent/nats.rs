@@ -7,10 +7,9 @@ use super::AGENT;
 use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, availability, nats, nats_consumer};
 use serde_json::json;
 use test_servers::nats::Nats;
-use test_servers::require;
+use test_servers::stdout_of;
 
 fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
-    require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
     let client = AGENT.client("nats", &servers.env(), json!({}));
     client.await_ok(200, Duration::from_secs(20));
@@ -29,7 +28,6 @@ fn death_of_the_streams_leader_loses_nothing_that_was_acknowledged() {
 }
 
 fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
-    require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
     let client = AGENT.client("nats", &servers.env(), json!({"store": {"consumer": "taker"}}));
     client.await_ok(40, Duration::from_secs(20));
@@ -59,7 +57,6 @@ fn durable_consumer_gets_every_message_though_the_streams_leader_dies() {
 }
 
 fn consumer_with_a_backlog_is_drained_to_the_end() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     let other = AGENT.client("nats", &servers.env(), json!({"client": "other"}));
     other.await_ok(1000, Duration::from_secs(60));
@@ -74,7 +71,6 @@ fn consumer_with_a_backlog_is_drained_to_the_end() {
 }
 
 fn without_quorum_nothing_is_acknowledged() {
-    require(&["nats-server"]);
     let mut servers = Nats::cluster(3);
     let client = AGENT.client("nats", &servers.env(), json!({}));
     client.await_ok(50, Duration::from_secs(20));
@@ -82,12 +78,7 @@ fn without_quorum_nothing_is_acknowledged() {
     servers.kill(1);
     let from_us = now_us();
     // Failed or unanswered publishes after the kill show that the client has run into the loss of quorum.
-    let before = client.status()["unknown"].as_u64().unwrap() + client.status()["failed"].as_u64().unwrap();
-    test_servers::wait_until("publishes fail without quorum", Duration::from_secs(20), || {
-        let status = client.status();
-        let bad = status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
-        if bad >= before + 8 { Ok(()) } else { Err(status.to_string()) }
-    });
+    client.await_unsuccessful(8, Duration::from_secs(20));
     let to_us = now_us();
     servers.restart(0);
     servers.restart(1);
@@ -101,7 +92,6 @@ fn without_quorum_nothing_is_acknowledged() {
 }
 
 fn messages_of_another_client_in_the_same_stream_are_not_judged() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     let other = AGENT.client("nats", &servers.env(), json!({"client": "other"}));
     other.await_ok(20, Duration::from_secs(20));
@@ -113,7 +103,6 @@ fn messages_of_another_client_in_the_same_stream_are_not_judged() {
 }
 
 fn message_taken_from_the_stream_is_found_lost() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     let client = AGENT.client("nats", &servers.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -126,20 +115,11 @@ fn message_taken_from_the_stream_is_found_lost() {
 }
 
 fn messages_of_a_stream_that_is_gone_are_found_lost() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     let client = AGENT.client("nats", &servers.env(), json!({"verify_timeout_ms": 3000}));
     client.await_ok(100, Duration::from_secs(20));
     client.send_command("stop").unwrap();
-    let mut remove = std::process::Command::new(super::PROGRAM);
-    assert!(
-        remove
-            .args(["agent", "nats", "stream", "rm", "GAUNTLET", "-f"])
-            .args(servers.options())
-            .status()
-            .unwrap()
-            .success()
-    );
+    stdout_of(AGENT.command(&["nats", "stream", "rm", "GAUNTLET", "-f"]).args(servers.options()));
     let report = nats::check(&client.verified_history(), "GAUNTLET", 100);
     assert!(report.published.lost >= 100, "{report:?}");
 }

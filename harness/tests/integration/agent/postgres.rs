@@ -9,12 +9,11 @@ use gauntlet_histories::checkers::{Conclusion, registers, transfers};
 use gauntlet_recording::dataset::tables::TablesDump;
 use serde_json::json;
 use test_servers::postgres::Server;
-use test_servers::{require, stdout_of};
+use test_servers::stdout_of;
 
 const NEEDS: Needs = Needs { plain: 100, waited: 0 };
 
 fn killed_database_keeps_committed_writes() {
-    require(&["pg_ctlcluster"]);
     let mut server = Server::start();
     let client = AGENT.client("postgres", &server.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -31,7 +30,6 @@ fn killed_database_keeps_committed_writes() {
 }
 
 fn partial_transfer_is_detected() {
-    require(&["pg_ctlcluster"]);
     let server = Server::start();
     let capped = "CREATE TABLE gauntlet_accounts (id int PRIMARY KEY, balance bigint NOT NULL);
         CREATE FUNCTION cap() RETURNS trigger LANGUAGE plpgsql AS
@@ -46,7 +44,6 @@ fn partial_transfer_is_detected() {
 }
 
 fn reinitialized_database_is_detected() {
-    require(&["pg_ctlcluster"]);
     let mut server = Server::start();
     let client = AGENT.client("postgres", &server.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -57,7 +54,6 @@ fn reinitialized_database_is_detected() {
 }
 
 fn a_refused_statement_or_login_is_a_wrong_answer() {
-    require(&["pg_ctlcluster"]);
     let server = Server::start();
     let client = AGENT.client("postgres", &server.env(), json!({}));
     client.await_ok(10, Duration::from_secs(20));
@@ -76,7 +72,6 @@ fn run(server: &Server, program: &str, arguments: &[&str]) {
 }
 
 fn dataset_is_wiped_and_restored_unchanged() {
-    require(&["pg_ctlcluster"]);
     let server = Server::start();
     let directory = tempfile::tempdir().unwrap();
     let dump = || -> TablesDump {
@@ -102,7 +97,6 @@ fn dataset_is_wiped_and_restored_unchanged() {
 }
 
 fn disabled_wal_archiving_is_reported() {
-    require(&["pg_ctlcluster"]);
     let server = Server::start();
     let moment = AGENT.json(&["store", "postgres", "moment", "--within-seconds", "1"], &server.env());
     assert_eq!(moment["unarchived"]["code"], "archiving-disabled");

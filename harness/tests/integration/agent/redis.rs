@@ -10,12 +10,11 @@ use gauntlet_histories::checkers::writes::{Needs, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, Shortfall};
 use serde_json::json;
 use test_servers::redis::{Cluster, Single};
-use test_servers::{require, wait_until};
+use test_servers::wait_until;
 
 const NEEDS: Needs = Needs { plain: 100, waited: 100 };
 
 fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
-    require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, true);
     let client = AGENT.client("redis", &cluster.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -43,7 +42,6 @@ fn failover_loses_no_confirmed_write_and_shows_as_a_gap_of_one_shard() {
 }
 
 fn thawed_primary_loses_no_confirmed_write() {
-    require(&["redis-server", "redis-cli"]);
     let cluster = Cluster::start(3, 1, true);
     let client = AGENT.client("redis", &cluster.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -64,7 +62,6 @@ fn thawed_primary_loses_no_confirmed_write() {
 }
 
 fn view_reports_links_and_writable_slots() {
-    require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 1, false);
     // Disable failover, since a replica could otherwise take over before the last view is read.
     for node in 0..6 {
@@ -89,7 +86,6 @@ fn view_reports_links_and_writable_slots() {
 }
 
 fn data_loss_on_primary_is_detected() {
-    require(&["redis-server", "redis-cli"]);
     let mut cluster = Cluster::start(3, 0, false);
     let client = AGENT.client("redis", &cluster.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -109,7 +105,6 @@ fn data_loss_on_primary_is_detected() {
 }
 
 fn single_server_client_exits_on_sigterm_with_a_summary() {
-    require(&["redis-server"]);
     let redis = Single::start();
     let mut client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -120,7 +115,6 @@ fn single_server_client_exits_on_sigterm_with_a_summary() {
 }
 
 fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
-    require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let needs = Needs { plain: 20, waited: 0 };
     let earlier = AGENT.client("redis", &redis.env(), json!({}));
@@ -138,7 +132,6 @@ fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
 }
 
 fn changed_keys_of_a_cluster_are_current() {
-    require(&["redis-server", "redis-cli"]);
     let cluster = Cluster::start(3, 0, false);
     let client = AGENT.client("redis", &cluster.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -146,7 +139,6 @@ fn changed_keys_of_a_cluster_are_current() {
 }
 
 fn keys_that_get_their_first_values_back_are_stale_or_undeleted() {
-    require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
@@ -159,7 +151,6 @@ fn keys_that_get_their_first_values_back_are_stale_or_undeleted() {
 }
 
 fn unreadable_final_state_is_not_data_loss() {
-    require(&["redis-server"]);
     let mut redis = Single::start();
     let client = AGENT.client("redis", &redis.env(), json!({"verify_timeout_ms": 1500}));
     client.await_ok(50, Duration::from_secs(20));
@@ -174,7 +165,6 @@ fn unreadable_final_state_is_not_data_loss() {
 }
 
 fn a_refused_command_or_login_is_a_wrong_answer() {
-    require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(10, Duration::from_secs(20));

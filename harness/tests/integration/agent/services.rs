@@ -7,12 +7,11 @@ use gauntlet_histories::history::Attempt;
 use serde_json::json;
 use test_servers::nats::Nats;
 use test_servers::redis::Single;
-use test_servers::{Process, free_port, require, strings, wait_until};
+use test_servers::{Process, free_port, strings, wait_until};
 
 const SOON: Duration = Duration::from_secs(20);
 
 fn plain_stores_respond_while_running() {
-    require(&["redis-server", "redis-cli", "nats-server"]);
     let mut redis = Single::start();
     let nats = Nats::single();
     let nats_url = nats.env().into_iter().find(|(name, _)| name == "NATS_URL").unwrap().1;
@@ -44,7 +43,6 @@ fn plain_stores_respond_while_running() {
 }
 
 fn a_sentinel_leads_to_the_primary() {
-    require(&["redis-server", "redis-cli"]);
     let redis = Single::start();
     let port = free_port();
     let directory = tempfile::tempdir().unwrap();

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::{AGENT, PROGRAM};
 use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
-use test_servers::{Process, free_port, require, strings, wait_until};
+use test_servers::{Process, free_port, strings, wait_until};
 
 /// Runs `agent nats ARGS…` in the way that a backup script would.
 fn nats(servers: &Nats, args: &[&str]) -> Output {
@@ -52,17 +52,14 @@ fn backup_and_restore(servers: &Nats) {
 }
 
 fn stream_comes_back_from_its_backup_on_one_server() {
-    require(&["nats-server"]);
     backup_and_restore(&Nats::single());
 }
 
 fn stream_comes_back_from_its_backup_on_a_cluster_with_tls() {
-    require(&["nats-server"]);
     backup_and_restore(&Nats::cluster(3));
 }
 
 fn backup_of_a_missing_stream_fails_with_a_message() {
-    require(&["nats-server"]);
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x");
     let output = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
@@ -72,7 +69,6 @@ fn backup_of_a_missing_stream_fails_with_a_message() {
 }
 
 fn scripts_make_streams_consumers_and_buckets_and_use_them() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     for (command, succeeds, says) in [
         ("server check jetstream", true, "OK"),
@@ -106,7 +102,6 @@ fn scripts_make_streams_consumers_and_buckets_and_use_them() {
 
 /// Mirrors the test of the NATS Helm chart.
 fn a_request_is_answered_through_a_context() {
-    require(&["nats-server"]);
     let servers = Nats::single();
     let directory = tempfile::tempdir().unwrap();
     let env = vec![("XDG_CONFIG_HOME".to_owned(), directory.path().display().to_string())];
@@ -121,7 +116,6 @@ fn a_request_is_answered_through_a_context() {
 }
 
 fn server_under_another_name_is_not_trusted() {
-    require(&["redis-server", "redis-cli"]);
     let redis = Cluster::start(3, 0, false);
     let mut env = redis.env();
     // The servers also listen on 127.0.0.2, but their certificates name only localhost and 127.0.0.1.

@@ -90,6 +90,16 @@ impl Client {
         began.elapsed()
     }
 
+    /// Waits for `more` further operations that have failed or got no answer.
+    pub fn await_unsuccessful(&self, more: u64, deadline: Duration) {
+        let count = |status: &Value| status["unknown"].as_u64().unwrap() + status["failed"].as_u64().unwrap();
+        let before = count(&self.status());
+        wait_until("operations fail or get no answer", deadline, || {
+            let status = self.status();
+            if count(&status) >= before + more { Ok(()) } else { Err(status.to_string()) }
+        });
+    }
+
     /// Stops the client, reads the final state back, and returns the whole history.
     pub fn verified_history(&self) -> History {
         self.send_command("verify").unwrap_or_else(|error| panic!("the final state was not read: {error}"));

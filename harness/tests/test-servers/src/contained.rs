@@ -11,7 +11,7 @@ use testcontainers::runners::{AsyncBuilder, AsyncRunner};
 use testcontainers::{ContainerAsync, GenericBuildableImage, GenericImage, Image, ImageExt};
 use tokio::runtime::Runtime;
 
-use super::{free_port, require, strings, wait_until};
+use super::{free_port, require, stdout_of, strings, wait_until};
 
 /// A label on the containers of these tests, so that leftovers can be found if a test is killed.
 const LABEL: &str = "gauntlet.test/contained";
@@ -20,7 +20,7 @@ const LABEL: &str = "gauntlet.test/contained";
 const STOP_TIMEOUT_SECONDS: i32 = 20;
 
 /// Ends the current test as ignored unless Docker and the servers' programs are available.
-pub fn require_all() {
+fn require_all() {
     let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
     live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
     require(&["redis-server", "nats-server"]);
@@ -69,6 +69,7 @@ impl Server {
     }
 
     fn start_new(program: &str, port: u16, arguments: Vec<String>, ready: WaitFor) -> Self {
+        require_all();
         let runtime = Runtime::new().unwrap();
         let image = build(&runtime, &format!("gauntlet-test/{program}-{port}"), program).with_wait_for(ready);
         let mut server = Self { image, arguments, port, container: None, runtime };
@@ -102,7 +103,7 @@ impl Server {
     /// Sends SIGKILL and waits for the server to exit. Uses `docker kill`, since the library always sends SIGTERM
     /// first.
     pub fn kill(&self) {
-        docker(&["kill", "--signal", "KILL", self.container().id()]);
+        stdout_of(Command::new("docker").args(["kill", "--signal", "KILL", self.container().id()]));
         wait_until("the server is dead", Duration::from_secs(10), || {
             if self.is_running() { Err("it runs".into()) } else { Ok(()) }
         });
@@ -188,9 +189,4 @@ fn libraries(program: &Path) -> Vec<String> {
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to.parent().unwrap()).unwrap();
     std::fs::copy(from, to).unwrap();
-}
-
-fn docker(arguments: &[&str]) {
-    let output = Command::new("docker").args(arguments).output().expect("docker starts");
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

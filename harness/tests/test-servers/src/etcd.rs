@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Process, free_port, http_get, stdout_of, wait_until};
+use super::{Process, free_port, http_get, require, stdout_of, wait_until};
 
 struct Member {
     name: String,
@@ -24,6 +24,7 @@ pub struct Cluster {
 impl Cluster {
     /// Starts a cluster of `members` members and waits until it is healthy.
     pub fn start(members: usize) -> Self {
+        require(&["etcd", "etcdctl"]);
         let directory = tempfile::tempdir().unwrap();
         let ports: Vec<(String, u16, u16)> =
             (0..members).map(|number| (format!("m{number}"), free_port(), free_port())).collect();

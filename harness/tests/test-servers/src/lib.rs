@@ -1,5 +1,6 @@
 //! For tests only: real Redis, NATS, PostgreSQL and etcd servers on loopback, and the agent's clients that use them.
 //! The servers use free ports and temporary directories. They are stopped when the test ends, even if it panics.
+//! Starting a server whose programs are missing ends the test as ignored.
 
 pub mod agent;
 #[cfg(feature = "containers")]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Pki, Process, free_port, http_get, strings, wait_until};
+use super::{Pki, Process, free_port, http_get, require, strings, wait_until};
 
 struct Node {
     client: u16,
@@ -22,6 +22,7 @@ pub struct Nats {
 impl Nats {
     /// One server without TLS, as in a system's base overlay.
     pub fn single() -> Self {
+        require(&["nats-server"]);
         let directory = tempfile::tempdir().unwrap();
         let client = free_port();
         let monitor = free_port();
@@ -37,6 +38,7 @@ impl Nats {
 
     /// Starts `size` servers that require client certificates.
     pub fn cluster(size: usize) -> Self {
+        require(&["nats-server"]);
         let pki = Pki::generate();
         let routes: Vec<u16> = (0..size).map(|_| free_port()).collect();
         let nodes = (0..size).map(|number| start_node(number, &routes, &pki)).collect();
@@ -82,12 +84,10 @@ impl Nats {
 
     /// The leader of a stream, according to the first server's monitoring endpoint.
     pub fn leader_of(&self, stream: &str) -> usize {
-        let names = |node: &Node| http_get(node.monitor, "/jsz?accounts=true&streams=true").unwrap_or_default();
         wait_until("the stream has a leader", Duration::from_secs(20), || {
-            let (_, detail) = names(&self.nodes[0])
-                .split_once(&format!("\"name\": \"{stream}\""))
-                .map(|(before, after)| (before.to_owned(), after.to_owned()))
-                .ok_or("the stream is not there")?;
+            let streams = http_get(self.nodes[0].monitor, "/jsz?accounts=true&streams=true").unwrap_or_default();
+            let (_, detail) =
+                streams.split_once(&format!("\"name\": \"{stream}\"")).ok_or("the stream is not there")?;
             let (_, leader) = detail.split_once("\"leader\": \"n").ok_or("it has no leader")?;
             leader.split('"').next().and_then(|number| number.parse().ok()).ok_or("its leader has no number".into())
         })

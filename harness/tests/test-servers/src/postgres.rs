@@ -8,7 +8,7 @@ use std::time::Duration;
 use nix::unistd::User;
 use tempfile::TempDir;
 
-use super::{Process, free_port, stdout_of, strings, wait_until};
+use super::{Process, free_port, require, stdout_of, strings, wait_until};
 
 /// The user that runs the server, since PostgreSQL refuses to run as root.
 const USER: &str = "postgres";
@@ -31,6 +31,7 @@ fn program(name: &str) -> String {
 impl Server {
     /// A server with an empty database.
     pub fn start() -> Self {
+        require(&["pg_ctlcluster"]);
         let directory = tempfile::tempdir().unwrap();
         let port = free_port();
         let user = User::from_name(USER).unwrap().expect("its package makes the user");

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{Pki, Process, free_port, strings, wait_until};
+use super::{Pki, Process, free_port, require, strings, wait_until};
 
 pub const PASSWORD: &str = "correct-horse";
 
@@ -37,6 +37,7 @@ impl Cluster {
     /// Starts `primaries * (1 + replicas)` nodes that agree on slot ownership. Without persistence, a node that dies
     /// loses its data but keeps its cluster configuration.
     pub fn start(primaries: usize, replicas: usize, persistent: bool) -> Self {
+        require(&["redis-server", "redis-cli"]);
         let pki = Pki::generate();
         let nodes = (0..primaries * (1 + replicas)).map(|number| start_node(number, &pki, persistent)).collect();
         let cluster = Self { nodes, pki, persistent };
@@ -80,15 +81,8 @@ impl Cluster {
     }
 
     pub fn restart(&mut self, node: usize) {
-        let process = launch(
-            node,
-            &self.nodes[node].directory,
-            self.nodes[node].port,
-            self.nodes[node].bus,
-            &self.pki,
-            self.persistent,
-        );
-        self.nodes[node].process = process;
+        let Node { directory, port, bus, .. } = &self.nodes[node];
+        self.nodes[node].process = launch(node, directory, *port, *bus, &self.pki, self.persistent);
     }
 
     pub fn is_primary(&self, node: usize) -> bool {
@@ -189,6 +183,7 @@ pub struct Single {
 
 impl Single {
     pub fn start() -> Self {
+        require(&["redis-server", "redis-cli"]);
         let directory = tempfile::tempdir().unwrap();
         let port = free_port();
         let dir = directory.path().display().to_string();
