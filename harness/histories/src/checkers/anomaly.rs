@@ -239,6 +239,13 @@ pub enum Shortfall {
     },
 }
 
+impl Shortfall {
+    /// [`Self::TooFew`], if fewer operations were `seen` than are `needed`.
+    pub(super) fn too_few(operations: Counted, seen: u64, needed: u64) -> Option<Self> {
+        (seen < needed).then_some(Self::TooFew { operations, seen, needed })
+    }
+}
+
 /// The kind of operation of which too few were seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", content = "of", rename_all = "kebab-case")]

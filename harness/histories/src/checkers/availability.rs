@@ -169,8 +169,8 @@ pub fn worst_share(
     min_requests: impl Fn(u64) -> u64,
     select: impl Fn(&Attempt) -> bool,
 ) -> Share {
-    let is_in_window = |at: u64| window.from_us <= at && at <= window.to_us;
-    let selected = history.attempts.iter().filter(|attempt| select(attempt) && is_in_window(attempt.invoked.wall_us));
+    let selected =
+        history.attempts.iter().filter(|attempt| select(attempt) && window.contains(attempt.invoked.wall_us));
     let mut requests: Vec<(u64, u64)> =
         selected.map(|attempt| (attempt.invoked.wall_us, u64::from(!attempt.is_ok()))).collect();
     requests.sort_unstable();
@@ -197,11 +197,7 @@ pub fn worst_share(
 }
 
 fn shortfalls(name: Option<&OperationGroup>, group: &Availability, min_successes: u64) -> Vec<Shortfall> {
-    let mut shortfalls = Vec::new();
-    if group.ok < min_successes {
-        let operations = Counted::Successes(name.cloned());
-        shortfalls.push(Shortfall::TooFew { operations, seen: group.ok, needed: min_successes });
-    }
+    let mut shortfalls = Vec::from_iter(Shortfall::too_few(Counted::Successes(name.cloned()), group.ok, min_successes));
     let untried_us = group.longest_gap.untried_us;
     if untried_us > IDLE_US {
         shortfalls.push(Shortfall::Idle { group: name.cloned(), ms: untried_us / 1000 });

@@ -88,10 +88,7 @@ pub fn check(history: &History, min_accepted: u64) -> Report {
     if !history.is_complete(&Dump::Jobs) {
         report.insufficient.push(Shortfall::NotReadToEnd { what: Item::JobList });
     }
-    if report.accepted.acked < min_accepted {
-        let seen = report.accepted.acked;
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen, needed: min_accepted });
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Jobs, report.accepted.acked, min_accepted));
     report
 }
 

@@ -49,10 +49,7 @@ pub fn check(history: &History, stream: &str, min_acknowledged: u64) -> Report {
     report.judge_stored(&publishes, &stored);
     report.judge_sequences(&publishes, &stored);
     report.judge_order(&clock, &publishes, &stored);
-    if report.published.acked < min_acknowledged {
-        let seen = report.published.acked;
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Publishes, seen, needed: min_acknowledged });
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Publishes, report.published.acked, min_acknowledged));
     report
 }
 

@@ -61,14 +61,7 @@ pub fn check(history: &History, stream: &str, consumer: &str, min_confirmed: u64
     let last = history.observations.iter().rev().find_map(|seen| final_floor(seen, stream, consumer));
     report.judge_floors(&floors(&clock, &attempts), &prefixes(&acks, &confirmed), tolerated, last);
     report.judge_undelivered(history, stream, consumer, &acks);
-    if report.confirmed < min_confirmed {
-        let seen = report.confirmed;
-        report.insufficient.push(Shortfall::TooFew {
-            operations: Counted::Acknowledgements,
-            seen,
-            needed: min_confirmed,
-        });
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Acknowledgements, report.confirmed, min_confirmed));
     report
 }
 

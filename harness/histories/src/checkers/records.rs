@@ -133,13 +133,8 @@ impl Report {
         let not_read = |name: &str| Shortfall::NotReadToEnd { what: Item::Store { name: name.to_owned() } };
         let reads =
             history.attempts.iter().filter(|attempt| matches!(attempt.reply, Some(Reply::ReadRecord { .. }))).count();
-        for (operations, seen) in [(Counted::Writes, self.acknowledged), (Counted::Reads, reads as u64)] {
-            self.insufficient.extend((seen < min_operations).then_some(Shortfall::TooFew {
-                operations,
-                seen,
-                needed: min_operations,
-            }));
-        }
+        self.insufficient.extend(Shortfall::too_few(Counted::Writes, self.acknowledged, min_operations));
+        self.insufficient.extend(Shortfall::too_few(Counted::Reads, reads as u64, min_operations));
         if not_read_back > 0 {
             self.insufficient.push(Shortfall::NotReadBack { count: not_read_back });
         } else if !history.is_complete(&Dump::Values) {

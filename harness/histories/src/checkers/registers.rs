@@ -87,13 +87,7 @@ pub fn check(history: &History, min_reads: u64) -> Report {
     for (name, register) in registers(history) {
         register.judge(&clock, &Item::Register { name: name.to_owned() }, &mut report);
     }
-    if report.reads < min_reads {
-        report.insufficient.push(Shortfall::TooFew {
-            operations: Counted::Reads,
-            seen: report.reads,
-            needed: min_reads,
-        });
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Reads, report.reads, min_reads));
     report
 }
 

@@ -33,13 +33,7 @@ pub fn check(history: &History, min_reads: u64) -> Report {
         }
     }
     report.findings.extend(out_of_order(placed));
-    if report.reads < min_reads {
-        report.insufficient.push(Shortfall::TooFew {
-            operations: Counted::Reads,
-            seen: report.reads,
-            needed: min_reads,
-        });
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Reads, report.reads, min_reads));
     report
 }
 

@@ -24,11 +24,8 @@ pub fn check(history: &History, needed: u64) -> Report {
             _ => {}
         }
     }
-    for (operations, seen) in [(Counted::Reads, report.reads), (Counted::Transfers, report.acknowledged)] {
-        if seen < needed {
-            report.insufficient.push(Shortfall::TooFew { operations, seen, needed });
-        }
-    }
+    report.insufficient.extend(Shortfall::too_few(Counted::Reads, report.reads, needed));
+    report.insufficient.extend(Shortfall::too_few(Counted::Transfers, report.acknowledged, needed));
     report
 }
 

@@ -85,14 +85,6 @@ pub fn check(history: &History, needs: Needs) -> Report {
     report
 }
 
-/// A write's key, value, and number of replicas to wait for.
-fn write_arguments(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
-    match operation {
-        Operation::Write { key, value, wait } => Some((key, value, *wait)),
-        _ => None,
-    }
-}
-
 /// One write attempt with its value.
 struct Write<'a> {
     attempt: &'a Attempt,
@@ -104,8 +96,8 @@ struct Write<'a> {
 fn writes_by_key(history: &History) -> BTreeMap<&str, Vec<Write<'_>>> {
     let mut by_key: BTreeMap<&str, Vec<Write<'_>>> = BTreeMap::new();
     for attempt in &history.attempts {
-        if let Some((key, value, wait)) = write_arguments(&attempt.op) {
-            let write = Write { attempt, value, confirmed: confirmed(attempt, wait) };
+        if let Operation::Write { key, value, wait } = &attempt.op {
+            let write = Write { attempt, value, confirmed: confirmed(attempt, *wait) };
             by_key.entry(key).or_default().push(write);
         }
     }
@@ -191,21 +183,14 @@ impl Report {
     }
 
     fn require(&mut self, needs: Needs, history: &History) {
-        let counts = [self.plain.acked, self.waited.acked];
-        let unread = self.unread;
-        let mut add_shortfall = |shortfall| self.insufficient.push(shortfall);
         if !history.is_complete(&Dump::Values) {
-            add_shortfall(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });
+            self.insufficient.push(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });
         }
-        if unread > 0 {
-            add_shortfall(Shortfall::NotReadBack { count: unread });
+        if self.unread > 0 {
+            self.insufficient.push(Shortfall::NotReadBack { count: self.unread });
         }
-        let needed = [(Counted::Writes, needs.plain), (Counted::ReplicatedWrites, needs.waited)];
-        for (seen, (operations, needed)) in counts.into_iter().zip(needed) {
-            if seen < needed {
-                add_shortfall(Shortfall::TooFew { operations, seen, needed });
-            }
-        }
+        self.insufficient.extend(Shortfall::too_few(Counted::Writes, self.plain.acked, needs.plain));
+        self.insufficient.extend(Shortfall::too_few(Counted::ReplicatedWrites, self.waited.acked, needs.waited));
     }
 }
 

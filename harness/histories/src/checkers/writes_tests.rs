@@ -115,12 +115,7 @@ fn a_row_that_was_committed_and_is_gone_is_lost() {
         let op = Operation::Write { key: key.into(), value: "v".into(), wait: None };
         attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Committed))
     };
-    let row = |key: &str, value: Option<&str>| Observation::Value {
-        key: key.into(),
-        value: value.map(Into::into),
-        revision: None,
-    };
-    let rows = vec![row("a", Some("v")), row("b", None)];
+    let rows = vec![value("a", Some("v")), value("b", None)];
     let report = check(&history(vec![insert("a", 0), insert("b", 10)], rows, Dump::Values), NO_NEEDS);
     assert_eq!(report.plain, Tally { acked: 2, lost: 1 });
     assert!(report.insufficient.is_empty(), "{report:?}");

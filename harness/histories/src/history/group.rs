@@ -52,21 +52,17 @@ impl OperationGroup {
             Self::Service(name) => name.clone(),
         }
     }
+}
 
-    fn prefix_and_name(&self) -> (&'static str, &str) {
-        match self {
+impl fmt::Display for OperationGroup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (prefix, name) = match self {
             Self::Shard(name) => ("shard", name),
             Self::Stream(name) => ("stream", name),
             Self::Consumer(name) => ("consumer", name),
             Self::ConsumerFloor(name) => ("consumer-floor", name),
             Self::Service(name) => ("service", name),
-        }
-    }
-}
-
-impl fmt::Display for OperationGroup {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (prefix, name) = self.prefix_and_name();
+        };
         write!(f, "{prefix}:{name}")
     }
 }

@@ -1,7 +1,6 @@
 //! Builds a history from its lines.
 
 use std::collections::HashMap;
-use std::collections::HashSet;
 
 use thiserror::Error;
 
@@ -114,7 +113,6 @@ struct Builder {
     history: History,
     /// The index in `history.attempts` of each operation, by client and operation id.
     positions: HashMap<(String, u64), usize>,
-    completed: HashSet<usize>,
 }
 
 impl Builder {
@@ -143,11 +141,10 @@ impl Builder {
                 let Some(&position) = self.positions.get(&key) else {
                     return Err(ParseError::Orphan { line, client: key.0, id });
                 };
-                if !self.completed.insert(position) {
+                let attempt = &mut self.history.attempts[position];
+                if attempt.completed.replace(at).is_some() {
                     return Err(ParseError::Twice { line, client: key.0, id, what: "completion" });
                 }
-                let attempt = &mut self.history.attempts[position];
-                attempt.completed = Some(at);
                 attempt.outcome = outcome;
                 attempt.reply = reply;
                 attempt.error = error;
