@@ -1,7 +1,6 @@
 //! Flips one bit in each of a set of files that a server may be using, and restores those bits later.
 
-use super::bytes::Summary;
-use super::files;
+use super::{bytes, files};
 use crate::output;
 use anyhow::{Context, Result};
 use gauntlet_recording::Seed;
@@ -117,9 +116,7 @@ fn digest(file: &File, offset: u64) -> io::Result<String> {
     let from = offset.saturating_sub(COMPARED_BYTES);
     let mut bytes = vec![0; (offset - from + 1) as usize];
     file.read_exact_at(&mut bytes, from)?;
-    let mut summary = Summary::default();
-    summary.add(&bytes);
-    Ok(summary.finish())
+    Ok(bytes::digest([bytes]))
 }
 
 #[cfg(test)]

@@ -25,6 +25,13 @@ impl Summary {
     }
 }
 
+/// The [`Summary`] of these parts.
+pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
+    let mut summary = Summary::default();
+    parts.into_iter().for_each(|part| summary.add(part.as_ref()));
+    summary.finish()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -38,12 +45,7 @@ mod tests {
 
     #[test]
     fn digest_depends_on_part_boundaries() {
-        let summarized = |parts: &[&str]| {
-            let mut summary = Summary::default();
-            parts.iter().for_each(|part| summary.add(part.as_bytes()));
-            summary.finish()
-        };
-        assert_ne!(summarized(&["ab", "c"]), summarized(&["a", "bc"]));
-        assert_eq!(summarized(&["ab"]).len(), 32);
+        assert_ne!(digest(["ab", "c"]), digest(["a", "bc"]));
+        assert_eq!(digest(["ab"]).len(), 32);
     }
 }

@@ -5,9 +5,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use serde::Serialize;
-use serde_json::json;
-
-use crate::output;
 
 /// A file or a directory.
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -17,11 +14,6 @@ pub struct Entry {
     directory: bool,
     /// The size in bytes. For a directory, this is the total size of the files below it.
     size: u64,
-}
-
-/// Prints the [`entries`] of a directory.
-pub fn list(directory: &Path) -> Result<()> {
-    output::line(json!(entries(directory)?))
 }
 
 /// Every entry below a directory, except those that a running program removes meanwhile.
@@ -59,6 +51,7 @@ fn walk(directory: &Path, path_prefix: &str, entries: &mut Vec<Entry>) -> std::i
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn directory_size_is_the_total_of_its_files() {

@@ -1,7 +1,6 @@
 //! `agent dataset`: lists, copies and damages the files of backups and volumes. This module also generates the content
 //! of test datasets.
 //!
-//! - [`notes`]: prints a text file that an agent has left on a volume
 //! - [`files`]: directory listings; [`truncate`], [`bit_flips`]: damaging files
 //! - [`transfer`]: copies files between a pod and the harness
 //! - [`bytes`]: deterministic content derived from names
@@ -9,14 +8,15 @@
 mod bit_flips;
 pub(crate) mod bytes;
 mod files;
-mod notes;
 mod transfer;
 mod truncate;
 
+use crate::output;
 use anyhow::{Context, Result};
 use clap::Subcommand;
 use gauntlet_recording::Seed;
 use gauntlet_recording::dataset::damage::Damage;
+use serde_json::json;
 use std::path::PathBuf;
 
 #[derive(Subcommand)]
@@ -66,7 +66,7 @@ pub enum DatasetCommand {
 /// An operation on the directory failed.
 pub fn run(command: DatasetCommand) -> Result<()> {
     match command {
-        DatasetCommand::Files { directory } => files::list(&directory),
+        DatasetCommand::Files { directory } => output::line(json!(files::entries(&directory)?)),
         DatasetCommand::Truncate { root, path, damage } => truncate::truncate(&root, &path, damage),
         DatasetCommand::FlipBits { root, named, seed } => bit_flips::flip(&root, &named, Seed(seed)),
         DatasetCommand::RestoreBits { root, flips } => bit_flips::restore(&root, &flips),
@@ -77,6 +77,11 @@ pub fn run(command: DatasetCommand) -> Result<()> {
         }
         DatasetCommand::Mend { root, path } => truncate::restore(&root, &path),
         DatasetCommand::Digest { root, path } => truncate::digest(&root, &path),
-        DatasetCommand::ReadNote { directory, name } => notes::print(&directory, &name),
+        DatasetCommand::ReadNote { directory, name } => {
+            let path = directory.join(name);
+            output::line(
+                std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?,
+            )
+        }
     }
 }

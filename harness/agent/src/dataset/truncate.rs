@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use gauntlet_recording::dataset::damage::Damage;
 use serde_json::json;
 
-use super::bytes::Summary;
+use super::bytes;
 use crate::output;
 
 /// Damages the file at `path` below `root`, or the largest file if `path` is a directory. Idempotent.
@@ -67,9 +67,7 @@ pub fn restore(root: &Path, path: &Path) -> Result<()> {
 pub fn digest(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
     let bytes = fs::read(&file).with_context(|| format!("{} could not be read", file.display()))?;
-    let mut summary = Summary::default();
-    summary.add(&bytes);
-    output::line(json!({"file": file, "size": bytes.len(), "digest": summary.finish()}))
+    output::line(json!({"file": file, "size": bytes.len(), "digest": bytes::digest([&bytes])}))
 }
 
 fn copy(from: &Path, to: &Path) -> io::Result<()> {

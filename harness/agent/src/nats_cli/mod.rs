@@ -190,7 +190,7 @@ impl AccountCommand {
             Self::Backup { directory, force: _ } => {
                 for name in api.names("STREAM.NAMES", "streams").await? {
                     // `false`: include the consumers.
-                    snapshot::save(&api.client, &name, &directory.join(&name), false, api.timeout).await?;
+                    snapshot::save(api, &name, &directory.join(&name), false).await?;
                 }
             }
             Self::Restore { directory } => {

@@ -11,6 +11,7 @@ use async_nats::{Client, Subscriber};
 use futures::StreamExt;
 use serde_json::json;
 
+use super::api::Api;
 use super::{DATA, META, Meta, refusal};
 use crate::output;
 
@@ -23,14 +24,9 @@ const MAGIC: &[u8] = b"\xff\x06\x00\x00S2sTwO";
 /// Saves a stream into `directory`, creating the directory. Includes consumers unless `no_consumers` is set.
 ///
 /// # Errors
-/// The server returns an error or does not respond within `timeout`, or the files cannot be written.
-pub async fn save(
-    client: &Client,
-    stream: &str,
-    directory: &Path,
-    no_consumers: bool,
-    timeout: Duration,
-) -> Result<()> {
+/// The server returns an error or does not respond in time, or the files cannot be written.
+pub(super) async fn save(api: &Api, stream: &str, directory: &Path, no_consumers: bool) -> Result<()> {
+    let Api { ref client, timeout } = *api;
     std::fs::create_dir_all(directory).with_context(|| format!("{} could not be created", directory.display()))?;
     let inbox = client.new_inbox();
     let chunks = client.subscribe(inbox.clone()).await.context("subscribing to the snapshot's chunks failed")?;

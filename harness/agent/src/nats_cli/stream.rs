@@ -168,7 +168,7 @@ impl StreamCommand {
                 output::json(&api.call(&format!("STREAM.UPDATE.{name}"), config).await?)
             }
             Self::Backup { stream, directory, no_consumers } => {
-                snapshot::save(&api.client, &stream, &directory, no_consumers, api.timeout).await
+                snapshot::save(api, &stream, &directory, no_consumers).await
             }
             Self::Restore { what, replicas, config } => {
                 let (stream, directory) = match &what[..] {

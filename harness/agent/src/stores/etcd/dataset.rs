@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use gauntlet_recording::dataset::revisions::{OWN, RevisedKey, RevisionsDump};
 use tokio_util::sync::CancellationToken;
 
-use crate::dataset::bytes::{self, Summary};
+use crate::dataset::bytes;
 use crate::stores::etcd::link::{EtcdLink, KeyValue};
 use crate::{lifecycle, output};
 
@@ -56,10 +56,8 @@ pub async fn dump() -> Result<()> {
 }
 
 fn described(pair: KeyValue) -> (String, RevisedKey) {
-    let mut summary = Summary::default();
-    summary.add(&pair.value);
-    let KeyValue { key, created, modified, version, .. } = pair;
-    (key, RevisedKey { digest: summary.finish(), created, modified, version })
+    let KeyValue { key, value, created, modified, version } = pair;
+    (key, RevisedKey { digest: bytes::digest([value]), created, modified, version })
 }
 
 /// Deletes all keys, including those outside the dataset.

@@ -11,7 +11,7 @@ use mysql_async::{Conn, Row, Value};
 use tokio_util::sync::CancellationToken;
 
 use super::link::Server;
-use crate::dataset::bytes::Summary;
+use crate::dataset::bytes::digest;
 use crate::{lifecycle, output};
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
@@ -130,12 +130,6 @@ pub async fn read(connection: &mut Conn, table: &str) -> Result<(String, Content
     let mut rows = connection.query_map(format!("SELECT * FROM {}", quoted(table)), row_digest).await?;
     rows.sort();
     Ok((digest(definition_parts), Contents::Rows { count: rows.len() as u64, digest: digest(rows) }))
-}
-
-fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
-    let mut summary = Summary::default();
-    parts.into_iter().for_each(|part| summary.add(part.as_ref()));
-    summary.finish()
 }
 
 /// Deletes all data in the database, including data outside the dataset.
