@@ -88,22 +88,17 @@ fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> Chec
 mod tests {
     use super::*;
     use gauntlet_findings::Outcome::{Failed, Passed, Skipped};
-    use gauntlet_histories::history::{Operation, Stamp};
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::Operation;
 
     fn attempt((from_ms, to_ms, outcome): (u64, u64, Outcome)) -> Attempt {
-        let at = |ms: u64| Stamp { wall_us: ms * 1000, mono_us: ms * 1000 };
-        Attempt {
-            client: String::new(),
-            process: 0,
-            id: 0,
-            group: None,
-            op: Operation::Connect { target: String::new() },
-            invoked: at(from_ms),
-            completed: Some(at(to_ms)),
+        testing::attempt(
+            Operation::Connect { target: String::new() },
+            from_ms * 1000,
+            Some(to_ms * 1000),
             outcome,
-            reply: None,
-            error: None,
-        }
+            None,
+        )
     }
 
     #[test]

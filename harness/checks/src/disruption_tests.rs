@@ -18,6 +18,10 @@ fn evictions(granted: &[u64], refused: bool, limit: u32) -> Evictions {
     Evictions { check: check("evictions"), replicas: 3, limit, requested, other_pods: vec![], not_back: None }
 }
 
+fn named_outcomes(evictions: &Evictions) -> Vec<(String, Outcome)> {
+    evictions.check().into_iter().map(|result| (result.check.id.name().to_owned(), result.outcome)).collect()
+}
+
 fn moments(results: &[CheckResult]) -> Vec<Option<u64>> {
     results.iter().map(|result| result.moment.as_ref().map(|moment| moment.at_ms)).collect()
 }
@@ -43,10 +47,7 @@ fn both_a_grant_and_a_refusal_must_be_seen() {
 
 #[test]
 fn no_refusal_is_expected_if_all_pods_may_be_evicted() {
-    let outcomes = |granted: &[u64], replicas| {
-        let results = Evictions { replicas, ..evictions(granted, false, 1) }.check().into_iter();
-        results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
-    };
+    let outcomes = |granted: &[u64], replicas| named_outcomes(&Evictions { replicas, ..evictions(granted, false, 1) });
     let passed = |name: &str| (name.to_owned(), Outcome::Passed);
     assert_eq!(outcomes(&[1_000_000], 1), [passed(EVICTION_GRANTED.name), passed(EVICTED_PODS_RETURN.name)]);
     assert_eq!(outcomes(&[1_000_000], 2)[1], (EVICTION_REFUSED.name.to_owned(), Outcome::Inconclusive));
@@ -54,10 +55,7 @@ fn no_refusal_is_expected_if_all_pods_may_be_evicted() {
 
 #[test]
 fn no_grant_is_expected_if_no_pod_may_be_evicted() {
-    let outcomes = |granted: &[u64], refused| {
-        let results = evictions(granted, refused, 0).check().into_iter();
-        results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
-    };
+    let outcomes = |granted: &[u64], refused| named_outcomes(&evictions(granted, refused, 0));
     let seen = |name: &str, outcome| (name.to_owned(), outcome);
     let back = || seen(EVICTED_PODS_RETURN.name, Outcome::Passed);
     assert_eq!(outcomes(&[], true), [seen(EVICTION_REFUSED.name, Outcome::Passed), back()]);

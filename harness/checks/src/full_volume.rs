@@ -94,7 +94,8 @@ impl Failures {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::{Attempt, Operation, Outcome, Stamp};
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::{Operation, Outcome};
 
     #[test]
     fn writes_hang_if_any_client_gets_no_answers() {
@@ -113,18 +114,10 @@ mod tests {
 
     #[test]
     fn a_failed_write_got_an_error_if_it_ended_before_any_timeout() {
-        let at = |ms: u64| Stamp { mono_us: ms * 1000, wall_us: ms * 1000 };
+        let write = Operation::Write { key: "k".into(), value: "v".into(), wait: None };
         let attempt = |(begin, end, outcome): (u64, Option<u64>, Outcome)| Attempt {
-            client: "c".into(),
-            process: 0,
-            id: begin,
-            group: None,
-            op: Operation::Write { key: "k".into(), value: "v".into(), wait: None },
-            invoked: at(begin),
-            completed: end.map(at),
-            outcome,
-            reply: None,
             error: Some(begin.to_string()),
+            ..testing::attempt(write.clone(), begin * 1000, end.map(|ms| ms * 1000), outcome, None)
         };
         let attempts = [
             (1, Some(2), Outcome::Failed),

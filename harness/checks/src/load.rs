@@ -23,7 +23,7 @@ use gauntlet_histories::checkers::{
 use gauntlet_histories::history::{
     Attempt, History, Observation, Operation, OperationGroup, Outcome as OperationOutcome, Reply,
 };
-use gauntlet_recording::check::{CheckResult, Metric, Moment, Unit};
+use gauntlet_recording::check::{Check, CheckResult, Metric, Moment, Unit};
 use gauntlet_recording::quantile::quantile;
 use gauntlet_recording::timeline::{Loss, around, typical_failure};
 use gauntlet_recording::verdict::Control;
@@ -61,6 +61,10 @@ const OPERATIONS_EACH_SIDE: usize = 8;
 
 pub(super) fn no_history(client: &str) -> Finding {
     Finding::from(Shortfall::NoHistory { client: client.to_owned() })
+}
+
+fn too_few_attempts(seen: u64, needed: u64) -> Shortfall {
+    Shortfall::TooFew { operations: Counted::Attempts, seen, needed }
 }
 
 /// Builds the `Moment` for a failure at `at_us`, with the client's operations around that time. If `group` is given,
@@ -195,7 +199,7 @@ impl Writes {
 /// Converts the conclusion of a history checker to a check result. `acknowledged` is the number of operations that were
 /// checked, and `operations` describes them, as in `accepted jobs`.
 fn concluded(
-    check: &gauntlet_recording::check::Check,
+    check: &Check,
     (history, client): (&History, &str),
     conclusion: Conclusion,
     (acknowledged, operations): (u64, &str),
@@ -266,7 +270,7 @@ fn failed_dump(history: &History) -> Option<String> {
 /// `tolerated` holds the windows in which writes may be lost. If there are any, reads are allowed to be stale, so a
 /// pass would prove little and only a failure is returned.
 pub(super) fn changed_keys(
-    check: &gauntlet_recording::check::Check,
+    check: &Check,
     client: &str,
     history: &History,
     consistency: Consistency,
@@ -322,7 +326,7 @@ impl Records {
             found.first_us.map_or(result.clone(), |at_us| self.with_time_and_situation(result, at_us))
         });
         let mut results: Vec<CheckResult> = judged.collect();
-        if results[0].outcome == gauntlet_findings::Outcome::Inconclusive {
+        if results[0].outcome == Outcome::Inconclusive {
             results[0].finding = results[0].finding.clone().example(failed_dump(history));
         }
         self.add_earlier_records(&mut results, history);
@@ -390,8 +394,7 @@ impl Unavailability {
             return self.check.inconclusive(Insufficient { reasons: report.insufficient.clone() });
         }
         if too_long.is_empty() && worst.ok + worst.failed + worst.unknown == 0 {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
-            return self.check.inconclusive(shortfall);
+            return self.check.inconclusive(too_few_attempts(0, 1));
         }
         let store_histories = self.depends_on.iter().filter_map(|client| histories(client));
         let with_lookups: Vec<&History> = std::iter::once(history).chain(store_histories).collect();
@@ -486,8 +489,7 @@ impl Failures {
         let availability::Share { failed, of: all } = worst;
         let needed = needed_for(failed);
         if all < needed {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: all, needed };
-            return self.check.inconclusive(shortfall);
+            return self.check.inconclusive(too_few_attempts(all, needed));
         }
         let percent = failed as f64 * 100.0 / all as f64;
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
@@ -497,8 +499,7 @@ impl Failures {
             .iter()
             .filter(|attempt| requests(attempt) && !attempt.is_ok())
             .map(|attempt| attempt.invoked.wall_us);
-        let lost = lost.filter(|at_us| (self.window.from_us..=self.window.to_us).contains(at_us));
-        let mut lost: Vec<u64> = lost.collect();
+        let mut lost: Vec<u64> = lost.filter(|at_us| self.window.contains(*at_us)).collect();
         lost.sort_unstable();
         let in_short_bursts = is_failed && are_short_bursts(&lost);
         let finding =
@@ -530,12 +531,11 @@ pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
 impl Interruptions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
-        let in_time = |attempt: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us);
+        let in_time = |attempt: &&Attempt| self.window.contains(attempt.invoked.wall_us);
         let requests = || history.attempts.iter().filter(in_time);
         let of = requests().count() as u64;
         if of < MIN_OPERATIONS {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: MIN_OPERATIONS };
-            return self.check.inconclusive(shortfall);
+            return self.check.inconclusive(too_few_attempts(of, MIN_OPERATIONS));
         }
         let interrupted = requests().filter(|attempt| attempt.reply == Some(Reply::Interrupted)).count() as u64;
         let finding = Finding::from(InterruptedRequests { interrupted, of, limit: self.limit });
@@ -551,8 +551,7 @@ impl Latency {
         });
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= MIN_OPERATIONS) else {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: MIN_OPERATIONS };
-            return self.check.inconclusive(shortfall);
+            return self.check.inconclusive(too_few_attempts(requests, MIN_OPERATIONS));
         };
         let finding = Finding::from(RequestLatency { p99_us, requests, limit_us: self.limit_us });
         let metric = Metric::seconds(names::LATENCY_P99, p99_us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
@@ -570,7 +569,7 @@ impl Refusals {
         let is_unacknowledged = |attempt: &&Attempt| {
             matches!(&attempt.op, Operation::Publish { stream, .. } if *stream == self.stream)
                 && !attempt.is_ok()
-                && (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us)
+                && self.window.contains(attempt.invoked.wall_us)
         };
         let unacknowledged: Vec<&Attempt> = history.attempts.iter().filter(is_unacknowledged).collect();
         let seen = unacknowledged.len() as u64;
@@ -597,7 +596,7 @@ impl NeedsQuorum {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let tried = |attempt: &&Attempt| {
             let began = attempt.invoked.wall_us;
-            attempt.group.as_ref() == Some(&self.group) && (self.window.from_us..=self.window.to_us).contains(&began)
+            attempt.group.as_ref() == Some(&self.group) && self.window.contains(began)
         };
         let is_in_time = |attempt: &&Attempt| attempt.completed.is_some_and(|at| at.wall_us <= self.window.to_us);
         let may_have_arrived =
@@ -616,10 +615,7 @@ impl NeedsQuorum {
                 let moment = moment(history, &self.client, first.invoked.wall_us, Some(&self.group));
                 self.check.failed(finding).at_moment(moment)
             }
-            None if of < REFUSALS_NEEDED => {
-                let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: REFUSALS_NEEDED };
-                self.check.inconclusive(shortfall)
-            }
+            None if of < REFUSALS_NEEDED => self.check.inconclusive(too_few_attempts(of, REFUSALS_NEEDED)),
             None => self.check.passed(finding),
         }
     }
@@ -701,58 +697,42 @@ impl LoadControl {
             let name = &client.name;
             let not_clean = |finding| Control::NotClean { client: Some(name.clone()), finding };
             let Some(history) = histories(name) else { return not_clean(no_history(name)) };
-            if matches!(client.model, Model::Requests | Model::Deliveries) {
-                if let Some(finding) = unanswered(name, history, self.pause_us) {
-                    return not_clean(finding);
-                }
-                acknowledged += history.attempts.len() as u64;
-                continue;
+            if let Some(finding) = self.objection(client, history) {
+                return not_clean(finding);
             }
-            match self.conclusion(client, history) {
-                Conclusion::Clean => acknowledged += history.attempts.len() as u64,
-                Conclusion::Found(found) => {
-                    let acknowledged = history.attempts.len() as u64;
-                    return not_clean(Finding::from(HistoryChecked {
-                        acknowledged,
-                        anomalies: Anomalies::new(&found),
-                    }));
-                }
-                Conclusion::Insufficient(reasons) => return not_clean(Finding::from(Insufficient { reasons })),
-            }
+            acknowledged += history.attempts.len() as u64;
         }
         Control::Clean { finding: CleanControl { operations: acknowledged }.into() }
     }
 
-    fn conclusion(&self, client: &LoadClient, history: &History) -> Conclusion {
-        let consumes = || history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Fetch { .. }));
-        match client.model {
-            Model::Writes => {
-                let waited = u64::from(client.has_replicas);
+    /// Why the history of this client is not clean.
+    fn objection(&self, client: &LoadClient, history: &History) -> Option<Finding> {
+        let first = match client.model {
+            Model::Requests | Model::Deliveries => return unanswered(&client.name, history, self.pause_us),
+            Model::Writes | Model::Transactions | Model::Revisions => {
+                let waited = u64::from(client.has_replicas && client.model == Model::Writes);
                 writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited }).conclude()
             }
-            Model::Transactions => {
-                match writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited: 0 }).conclude() {
-                    Conclusion::Clean => transactions(history),
-                    conclusion => conclusion,
-                }
+            Model::Records => records::check(history, MIN_OPERATIONS, false).conclude(),
+            Model::Jobs => jobs::check(history, MIN_OPERATIONS).conclude(),
+            Model::Messages => nats::check(history, &client.stream, MIN_OPERATIONS).conclude(),
+        };
+        let consumes = || history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Fetch { .. }));
+        let conclusion = match client.model {
+            _ if !matches!(first, Conclusion::Clean) => first,
+            Model::Transactions => transactions(history),
+            Model::Revisions => revisions::check(history, MIN_OPERATIONS).conclude(),
+            Model::Records => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
+            Model::Messages if consumes() => {
+                nats_consumer::check(history, &client.stream, &self.consumer, MIN_OPERATIONS, &[]).conclude()
             }
-            Model::Revisions => {
-                match writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited: 0 }).conclude() {
-                    Conclusion::Clean => revisions::check(history, MIN_OPERATIONS).conclude(),
-                    conclusion => conclusion,
-                }
-            }
-            Model::Records => match records::check(history, MIN_OPERATIONS, false).conclude() {
-                Conclusion::Clean => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
-                conclusion => conclusion,
-            },
-            Model::Jobs | Model::Requests | Model::Deliveries => jobs::check(history, MIN_OPERATIONS).conclude(),
-            Model::Messages => match nats::check(history, &client.stream, MIN_OPERATIONS).conclude() {
-                Conclusion::Clean if consumes() => {
-                    nats_consumer::check(history, &client.stream, &self.consumer, MIN_OPERATIONS, &[]).conclude()
-                }
-                conclusion => conclusion,
-            },
+            _ => first,
+        };
+        let acknowledged = history.attempts.len() as u64;
+        match conclusion {
+            Conclusion::Clean => None,
+            Conclusion::Found(found) => Some(HistoryChecked { acknowledged, anomalies: Anomalies::new(&found) }.into()),
+            Conclusion::Insufficient(reasons) => Some(Insufficient { reasons }.into()),
         }
     }
 }

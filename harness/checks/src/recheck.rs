@@ -128,12 +128,8 @@ fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, C
     };
     let mut changes = Vec::new();
     for (index, fault) in faults.iter_mut().enumerate() {
-        let changed = match (fault.control.is_clean(), control_at(index)) {
-            (true, Some(new)) if !new.is_clean() => Some(new),
-            (false, Some(new)) if new.is_clean() && follows_from_histories(&fault.control) => Some(new),
-            _ => None,
-        };
-        if let Some(new) = changed {
+        let Some(new) = control_at(index).filter(|new| new.is_clean() != fault.control.is_clean()) else { continue };
+        if fault.control.is_clean() || follows_from_histories(&fault.control) {
             let change = (std::mem::replace(&mut fault.control, new.clone()), new.clone());
             if !changes.contains(&change) {
                 changes.push(change);

@@ -71,7 +71,8 @@ impl fmt::Display for Sample {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::{Operation, Outcome, Stamp};
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::{Operation, Outcome};
 
     #[test]
     fn a_sample_is_like_the_control_unless_it_is_slower_fails_more_or_is_smaller() {
@@ -89,19 +90,10 @@ mod tests {
 
     #[test]
     fn a_request_that_has_not_ended_counts_until_now_and_has_not_failed() {
-        let at = |us| Stamp { mono_us: us, wall_us: us };
         let group = OperationGroup::Service("web".into());
         let attempt = |(begin, end, outcome): (u64, Option<u64>, Outcome)| Attempt {
-            client: "c".into(),
-            process: 0,
-            id: begin,
             group: Some(group.clone()),
-            op: Operation::Connect { target: "web".into() },
-            invoked: at(begin),
-            completed: end.map(at),
-            outcome,
-            reply: None,
-            error: None,
+            ..testing::attempt(Operation::Connect { target: "web".into() }, begin, end, outcome, None)
         };
         let attempts = [(1, Some(9), Outcome::Ok), (10, None, Outcome::Unknown), (11, Some(13), Outcome::Failed)];
         let history = History { attempts: attempts.map(attempt).into(), observations: vec![] };

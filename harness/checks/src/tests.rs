@@ -32,24 +32,25 @@ fn check(name: &'static str) -> Check {
 }
 
 fn writes() -> Writes {
-    let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
-    let check = check("writes");
-    let client = "redis".to_owned();
-    let tolerated = vec![];
     Writes {
-        check,
-        client,
+        check: check("writes"),
+        client: "redis".to_owned(),
         has_replicas: true,
-        allowance,
+        allowance: Allowance { plain_percent: 1.0, replicated: 0 },
         allowance_windows: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
-        tolerated,
+        tolerated: vec![],
     }
 }
 
 /// Thirty plain and thirty replicated writes; the keys in `missing` are absent from the final dump.
 fn written(missing: &[&str]) -> History {
+    confirmed_by(1, missing)
+}
+
+/// As [`written`], with the number of replicas that answer each `WAIT 1`.
+fn confirmed_by(replicas: u32, missing: &[&str]) -> History {
     let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, OperationOutcome::Ok)));
-    let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, 1)));
+    let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, replicas)));
     let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
     let read = |key: &String| value(key, (!missing.contains(&key.as_str())).then_some("v"));
     history(attempts, keys.iter().map(read).collect(), Dump::Values)
@@ -147,6 +148,14 @@ fn interrupted() -> History {
     history(attempts, vec![], Dump::Values)
 }
 
+fn failed_attempts(history: &mut History) -> impl Iterator<Item = &mut Attempt> {
+    history.attempts.iter_mut().filter(|attempt| !attempt.is_ok())
+}
+
+fn outage(us: u64) -> Finding {
+    Unavailable { client: "redis".into(), group: Some(shard("a")), us, limit_us: 1_000_000 }.into()
+}
+
 #[test]
 fn an_idle_client_proves_no_outage_and_erases_none() {
     for (idle, expected) in [(8..40, Outcome::Inconclusive), (25..59, Outcome::Failed), (36..60, Outcome::Failed)] {
@@ -160,11 +169,7 @@ fn an_idle_client_proves_no_outage_and_erases_none() {
 #[test]
 fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
     let mut history = interrupted();
-    history
-        .attempts
-        .iter_mut()
-        .filter(|attempt| !attempt.is_ok())
-        .for_each(|attempt| attempt.error = Some("READONLY".into()));
+    failed_attempts(&mut history).for_each(|attempt| attempt.error = Some("READONLY".into()));
     for mut checked in [unavailability(None).judge(&|_| Some(&history)), failures(1.0).judge(&|_| Some(&history))] {
         let finding = checked.results.remove(0).finding;
         assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
@@ -176,13 +181,7 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     let history = interrupted();
     let result = unavailability(Some(vec![shard("a")])).judge(&|_| Some(&history)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Failed);
-    let expected = Finding::from(Unavailable {
-        client: "redis".into(),
-        group: Some(shard("a")),
-        us: 2_600_000,
-        limit_us: 1_000_000,
-    });
-    assert_eq!(result.finding, expected);
+    assert_eq!(result.finding, outage(2_600_000));
     assert_eq!((result.metrics[0].id.as_str(), result.metrics[0].value), ("failover-time", 2.6));
     assert_eq!(result.moment.unwrap().at_ms, 1900);
     let other = unavailability(Some(vec![shard("b")])).judge(&|_| Some(&history));
@@ -231,13 +230,7 @@ fn stale_dns_is_blamed_only_if_it_explains_the_excess() {
 fn stale_dns_does_not_hide_a_shorter_gap_with_another_cause() {
     let mut history = interrupted();
     history.attempts[38..50].iter_mut().for_each(|attempt| attempt.outcome = OperationOutcome::Failed);
-    let expected = Finding::from(Unavailable {
-        client: "redis".into(),
-        group: Some(shard("a")),
-        us: 1_300_000,
-        limit_us: 1_000_000,
-    });
-    assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), expected);
+    assert_eq!(finding_with_stale_dns(history, 1_500_000, "redis", &[]), outage(1_300_000));
 }
 
 fn interruptions(limit: u64) -> Interruptions {
@@ -318,20 +311,11 @@ fn requests_may_fail_up_to_the_promised_share() {
     assert_eq!((failed_checks.outcome, failed_checks.metrics[0].value), (Outcome::Failed, 50.0));
     // A request with an unknown outcome counts as failed, although the server may have executed it.
     let mut unanswered = interrupted();
-    unanswered
-        .attempts
-        .iter_mut()
-        .filter(|attempt| !attempt.is_ok())
-        .for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
+    failed_attempts(&mut unanswered).for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
     assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Failed);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
-    rarely
-        .attempts
-        .iter_mut()
-        .filter(|attempt| !attempt.is_ok())
-        .skip(1)
-        .for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
+    failed_attempts(&mut rarely).skip(1).for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
     let share = |limit| failures(limit).judge(&|_| Some(&rarely)).results.remove(0).outcome;
     assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Inconclusive, Outcome::Failed, Outcome::Passed]);
 }
@@ -355,7 +339,7 @@ fn p99_latency_must_be_within_the_limit() {
     assert_eq!([outcome(0), outcome(1_000_000)], [Outcome::Failed, Outcome::Passed]);
     // Requests that timed out count towards latency too.
     let mut given_up = interrupted();
-    let failed = given_up.attempts.iter_mut().filter(|attempt| !attempt.is_ok());
+    let failed = failed_attempts(&mut given_up);
     failed.filter_map(|attempt| attempt.completed.as_mut()).for_each(|end| end.mono_us += 3_000_000);
     assert_eq!(latency(1_000_000).judge(&|_| Some(&given_up)).results[0].outcome, Outcome::Failed);
 }
@@ -447,16 +431,17 @@ fn messages() -> Messages {
     Messages { check, client, stream, tolerated: vec![] }
 }
 
+/// Thirty acknowledged messages, of which the one with the sequence number `missing` is absent from the stream.
+fn published(missing: u64) -> History {
+    let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
+    let there = (1..=30).filter(|n| *n != missing).map(|n| message(n, &format!("m{n}"))).collect();
+    history(attempts, there, stream())
+}
+
 #[test]
 fn messages_that_are_gone_are_found() {
-    let result_with = |missing: u64| {
-        let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
-        let there: Vec<Observation> =
-            (1..=30).filter(|n| *n != missing).map(|n| message(n, &format!("m{n}"))).collect();
-        history(attempts, there, stream())
-    };
-    let whole = result_with(0);
-    let lossy = result_with(7);
+    let whole = published(0);
+    let lossy = published(7);
     assert_eq!(outcomes(&messages().judge(&|_| Some(&whole))), [Outcome::Passed]);
     let result = messages().judge(&|_| Some(&lossy)).results.remove(0);
     assert_eq!(result.outcome, Outcome::Failed);
@@ -470,10 +455,7 @@ fn messages_that_are_gone_are_found() {
 fn writes_acknowledged_in_a_tolerated_window_may_be_lost() {
     // Write 3 is acknowledged at 35 us, message 7 at 12 us.
     let lossy = written(&["p3"]);
-    let missing = [7_u64];
-    let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
-    let there = (1..=30).filter(|n| !missing.contains(n)).map(|n| message(n, &format!("m{n}"))).collect();
-    let messages_left = history(attempts, there, stream());
+    let messages_left = published(7);
     for (from_us, to_us, expected) in [(0, 100, Outcome::Passed), (0, 11, Outcome::Failed), (36, 100, Outcome::Failed)]
     {
         let times = vec![TimeWindow { from_us, to_us }];
@@ -505,15 +487,9 @@ fn a_control_is_clean_only_where_every_client_was() {
 
 #[test]
 fn a_control_is_clean_only_where_replicas_replicate() {
-    let answered_by = |replicas: u32| {
-        let plain = (0..30_u64).map(|n| (format!("p{n}"), set(&format!("p{n}"), "v", n * 10, OperationOutcome::Ok)));
-        let waited = (0..30_u64).map(|n| (format!("w{n}"), set_wait(&format!("w{n}"), "v", n * 10 + 5, replicas)));
-        let (keys, attempts): (Vec<String>, Vec<_>) = plain.chain(waited).unzip();
-        history(attempts, keys.iter().map(|key| value(key, Some("v"))).collect(), Dump::Values)
-    };
     let is_clean = |history| control().judge(&|_| Some(history)).control.unwrap().is_clean();
-    let replicated = answered_by(1);
-    let alone = answered_by(0);
+    let replicated = confirmed_by(1, &[]);
+    let alone = confirmed_by(0, &[]);
     assert!(is_clean(&replicated));
     assert!(!is_clean(&alone), "no replica answered any `WAIT 1`");
 }
@@ -659,7 +635,7 @@ fn assert_read_as_saved(input: impl CheckInput) {
 #[test]
 fn transactions_must_be_atomic_even_if_they_may_be_lost() {
     let register = || "r".to_owned();
-    let answered = |op, n: u64, reply| attempt(op, n * 10, Some(n * 10 + 5), OperationOutcome::Ok, Some(reply));
+    let answered = |op, n: u64, reply| answered(op, n * 10, reply);
     let stale = (0..30_u64).flat_map(|n| {
         [
             answered(Operation::Transfer { from: 1, to: 2, amount: 1 }, n * 4, Reply::Committed),

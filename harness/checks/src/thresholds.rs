@@ -44,29 +44,26 @@ pub struct Decisions {
 
 impl Decisions {
     pub fn check(&self) -> CheckResult {
-        judge(&self.check, self.decisions.clone())
-    }
-}
-
-fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
-    let added = |adds: bool| if adds { "more" } else { "no more" };
-    let mut properties = Vec::new();
-    let mut differences = Vec::new();
-    let mut undecided_steps = Vec::new();
-    for (step, decision) in decisions {
-        match decision {
-            Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
-            Ok(adds) => {
-                differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
+        let check = &self.check;
+        let added = |adds: bool| if adds { "more" } else { "no more" };
+        let mut properties = Vec::new();
+        let mut differences = Vec::new();
+        let mut undecided_steps = Vec::new();
+        for (step, decision) in self.decisions.clone() {
+            match decision {
+                Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
+                Ok(adds) => {
+                    differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
+                }
+                Err(why) => undecided_steps.push(why),
             }
-            Err(why) => undecided_steps.push(why),
         }
-    }
-    match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
-        _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
-        Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
-        Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
-        None => check.passed(Compared { properties, differences }),
+        match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
+            _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
+            Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
+            Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
+            None => check.passed(Compared { properties, differences }),
+        }
     }
 }
 
@@ -90,7 +87,7 @@ mod tests {
             (Err(open(true)), Err(open(false)), Outcome::Inconclusive),
         ] {
             let check = Check::new("autoscaler.load", THRESHOLDS, "p");
-            assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);
+            assert_eq!(Decisions { check, decisions: vec![(LOW, low), (HIGH, high)] }.check().outcome, outcome);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Comparison, Context, identity, promql};
 use gauntlet_findings::duration::HumanDuration;
-use gauntlet_manifests::{Manifest, list, pattern};
+use gauntlet_manifests::{Manifest, list, pattern, target_port};
 use gauntlet_model::contract::policy::{Alert, Discovery, Ingress, Route, Target};
 use gauntlet_recording::check::{CheckResult, Subject};
 use gauntlet_recording::check_kinds;
@@ -86,7 +86,7 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
         Value::Null => port["port"] == backend["port"]["number"],
         name => port["name"] == *name,
     });
-    let target = port.map(|port| if port["targetPort"].is_null() { &port["port"] } else { &port["targetPort"] });
+    let target = port.map(target_port);
     selects_workload && target.and_then(|target| workload.port(target)) == Some(route.port.value)
 }
 
@@ -128,7 +128,7 @@ fn compare_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
     };
     comparison.equal("path", &promised.path, endpoint["path"].as_str().or(Some("/metrics")));
     if let Some(interval) = promised.interval {
-        comparison.equal("interval", &interval.to_string(), duration(&endpoint["interval"]).as_deref());
+        comparison.equal("interval", interval, duration(&endpoint["interval"]));
     }
     comparison
 }
@@ -147,12 +147,11 @@ fn compare_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     );
     comparison.equal("severity", &promised.severity, found["labels"]["severity"].as_str());
     let waits = !found["for"].is_null() && found["for"] != "0";
-    let pending_for = if waits { duration(&found["for"]) } else { Some(HumanDuration::default().to_string()) };
-    comparison.equal("for", &promised.pending_for.to_string(), pending_for.as_deref());
+    let pending_for = if waits { duration(&found["for"]) } else { Some(HumanDuration::default()) };
+    comparison.equal("for", promised.pending_for, pending_for);
     comparison
 }
 
-/// Converts a Prometheus duration to Gauntlet's notation.
-fn duration(value: &Value) -> Option<String> {
-    Some(HumanDuration::parse(value.as_str()?)?.to_string())
+fn duration(value: &Value) -> Option<HumanDuration> {
+    HumanDuration::parse(value.as_str()?)
 }

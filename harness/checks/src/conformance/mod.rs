@@ -148,12 +148,10 @@ impl Comparison {
         comparison
     }
 
-    fn equal(&mut self, property: impl Display, expected: &str, found: Option<&str>) {
-        self.expect(property, found == Some(expected), expected, or_absent(found));
-    }
-
-    fn number(&mut self, property: impl Display, expected: u64, found: Option<u64>) {
-        self.equal(property, &expected.to_string(), found.map(|found| found.to_string()).as_deref());
+    fn equal(&mut self, property: impl Display, expected: impl Display, found: Option<impl Display>) {
+        let expected = expected.to_string();
+        let found = found.map(|found| found.to_string());
+        self.expect(property, found.as_ref() == Some(&expected), expected, or_absent(found));
     }
 
     /// Compares resource quantities: `1000m` equals `1`.

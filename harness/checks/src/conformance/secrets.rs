@@ -53,13 +53,8 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
         .by_kind("Ingress")
         .any(|ingress| gauntlet_manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name));
     let mut comparison = Comparison::default();
-    let kinds = ["pod", "Ingress"].map(str::to_owned).to_vec();
-    comparison.expect(
-        "use",
-        by_ingress || !referenced_keys.is_empty(),
-        format!("to be used by some {}", kinds.join(" or ")),
-        "nothing uses it",
-    );
+    let is_used = by_ingress || !referenced_keys.is_empty();
+    comparison.expect("use", is_used, "to be used by some pod or Ingress", "nothing uses it");
     for key in referenced_keys.into_iter().flatten() {
         comparison.expect(
             format!("key {key}"),

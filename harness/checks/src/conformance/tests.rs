@@ -10,6 +10,15 @@ use serde_json::json;
 
 const MANIFESTS: &str = include_str!("../../../../scenarios/systems/cordum/rendered/production.yaml");
 
+fn contract() -> Contract {
+    Contract::parse("system.yaml", include_str!("../../../../scenarios/systems/cordum/system.yaml")).unwrap()
+}
+
+fn object<'a>(objects: &'a mut [Value], kind: &str, name: &str) -> &'a mut Value {
+    let found = objects.iter_mut().find(|object| object["kind"] == kind && object["metadata"]["name"] == name);
+    found.unwrap_or_else(|| panic!("there is no {kind}/{name}"))
+}
+
 fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
@@ -20,8 +29,7 @@ fn failed(objects: &[Value]) -> Vec<String> {
 }
 
 fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {
-    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-    let contract = Contract::parse("system.yaml", text).unwrap();
+    let contract = contract();
     let deployment = contract.for_overlay(None).unwrap();
     let expected_failures = deployment.expected_failures();
     let results = check("deployment.conformance", deployment, objects, &Ok(vec![]))
@@ -85,8 +93,7 @@ fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
 
 #[test]
 fn only_a_quota_with_scopes_is_not_judged() {
-    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-    let contract = Contract::parse("system.yaml", text).unwrap();
+    let contract = contract();
     for (scopes, expected) in [(Value::Null, 0), (json!(["NotTerminating"]), 5)] {
         let mut objects = objects();
         objects.iter_mut().find(|object| object["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
@@ -97,8 +104,7 @@ fn only_a_quota_with_scopes_is_not_judged() {
 
 #[test]
 fn what_an_overlay_does_not_promise_is_not_checked_on_it() {
-    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-    let contract = Contract::parse("system.yaml", text).unwrap();
+    let contract = contract();
     for (overlay, expected) in [("production", true), ("helm", false)] {
         let results =
             check("deployment.conformance", contract.for_overlay(Some(overlay)).unwrap(), &objects(), &Ok(vec![]));
@@ -110,7 +116,7 @@ fn what_an_overlay_does_not_promise_is_not_checked_on_it() {
 fn every_kind_of_difference_is_found_for_its_promise() {
     let gateway = "Deployment/cordum-api-gateway";
     let container = "/spec/template/spec/containers/0";
-    for (object, pointer, value, expected) in [
+    for (path, pointer, value, expected) in [
         (
             "HorizontalPodAutoscaler/cordum-api-gateway",
             "/spec/scaleTargetRef/kind",
@@ -216,10 +222,9 @@ fn every_kind_of_difference_is_found_for_its_promise() {
         ),
     ] {
         let mut objects = objects();
-        let (kind, name) = object.split_once('/').unwrap();
-        let found = objects.iter_mut().find(|object| object["kind"] == kind && object["metadata"]["name"] == name);
-        let found = found.unwrap_or_else(|| panic!("there is no {object}"));
-        *found.pointer_mut(pointer).unwrap_or_else(|| panic!("{object} has no {pointer}")) = value;
+        let (kind, name) = path.split_once('/').unwrap();
+        let found = object(&mut objects, kind, name);
+        *found.pointer_mut(pointer).unwrap_or_else(|| panic!("{path} has no {pointer}")) = value;
         let failed = failed(&objects);
         assert!(failed.iter().any(|one| one.starts_with(expected)), "{expected:?} is not in {failed:#?}");
     }
@@ -251,10 +256,8 @@ fn an_account_that_needs_no_api_has_no_roles() {
 #[test]
 fn required_secret_must_not_be_optional() {
     let mut objects = objects();
-    let dashboard = objects
-        .iter_mut()
-        .find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
-    let env = dashboard.unwrap().pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
+    let dashboard = object(&mut objects, "Deployment", "cordum-dashboard");
+    let env = dashboard.pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
     let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised none";
@@ -264,10 +267,8 @@ fn required_secret_must_not_be_optional() {
 #[test]
 fn a_workload_of_another_kind_or_none_is_found() {
     let mut objects = objects();
-    let dashboard = objects
-        .iter_mut()
-        .find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
-    dashboard.unwrap()["kind"] = json!("DaemonSet");
+    let dashboard = object(&mut objects, "Deployment", "cordum-dashboard");
+    dashboard["kind"] = json!("DaemonSet");
     assert!(
         failed(&objects)
             .contains(&"inventory workload cordum-dashboard: kind is DaemonSet, promised Deployment".to_owned())
@@ -304,14 +305,10 @@ fn workload_of_other_overlays_must_be_absent() {
 
 #[test]
 fn misfits_are_found_without_a_promise() {
-    let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-    let contract = Contract::parse("system.yaml", text).unwrap();
+    let contract = contract();
     let found = |change: &dyn Fn(&mut Value)| {
         let mut objects = objects();
-        objects
-            .iter_mut()
-            .filter(|object| object["metadata"]["name"] == "cordum-redis" && object["kind"] == "StatefulSet")
-            .for_each(change);
+        change(object(&mut objects, "StatefulSet", "cordum-redis"));
         let misfits = mismatches(contract.for_overlay(None).unwrap(), &objects).into_iter();
         misfits
             .map(|(name, difference)| {

@@ -29,22 +29,25 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     listed.chain(check_unlisted(context)).chain(check_other_overlays(context)).collect()
 }
 
+/// Whether the entry has the namespace and the name of this workload.
+fn is_entry_of(entry: &WorkloadEntry, found: &Workload<'_>) -> bool {
+    (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name)
+}
+
 /// Finds workloads that are deployed in this overlay, although the contract lists them only for other overlays. Returns
 /// a failed result for each, if the workload's promise also applies to this overlay.
 fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
-        let has_same_name =
-            |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
-        if deployment.listed_workloads().any(|workload| has_same_name(&workload)) {
+        if deployment.listed_workloads().any(|workload| is_entry_of(workload, found)) {
             continue;
         }
         let is_promised = |entry: &&WorkloadEntry| {
             let promise = entry.promise.as_ref();
             promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
         };
-        let mut elsewhere = deployment.contract.workloads.iter().filter(has_same_name);
+        let mut elsewhere = deployment.contract.workloads.iter().filter(|entry| is_entry_of(entry, found));
         let Some(listed) = elsewhere.find(|entry| entry.kind.as_str() == found.kind && is_promised(entry)) else {
             continue;
         };
@@ -65,21 +68,11 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
 /// Checks the workloads that the contract does not list, if the contract states security settings for such workloads.
 fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = declared::workloads(context.manifests).into_iter();
-    let is_listed = |found: &Workload<'_>| {
-        let mut listed = context.deployment.listed_workloads();
-        listed.any(|entry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name))
-    };
+    let is_listed = |found: &Workload<'_>| context.deployment.listed_workloads().any(|entry| is_entry_of(entry, found));
     let unlisted: Vec<Workload<'_>> = all.filter(|found| !is_listed(found)).collect();
     let mut results = Vec::new();
     for promised in context.deployment.security_of_unlisted() {
-        results.extend(unlisted.iter().filter_map(|found| {
-            context.result(
-                SECURITY,
-                Subject::workload(found.name),
-                promised.promise.as_ref(),
-                compare_security(context, promised, found),
-            )
-        }));
+        results.extend(unlisted.iter().filter_map(|found| check_security(context, promised, found)));
     }
     results
 }
@@ -115,27 +108,20 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
 /// Compares a workload's replicas with the promised number. The comparison has a difference only if the manifests have
 /// fewer replicas. Returns `None` if the manifests lack the workload.
 fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Comparison> {
-    let is_promised_workload = |found: &&Workload<'_>| {
-        (found.namespace, found.name, found.kind)
-            == (promised.namespace.as_str(), promised.name.as_str(), promised.kind.as_str())
-    };
-    let found = context.manifests.workloads.iter().find(is_promised_workload)?;
+    let mut workloads = context.manifests.workloads.iter();
+    let found = workloads.find(|found| is_entry_of(promised, found) && found.kind == promised.kind.as_str())?;
     let expected = u64::from(context.deployment.replicas(promised));
     let replicas = found.initial_replicas();
     let mut comparison = Comparison::default();
     if matches!(found.kind, "Deployment" | "StatefulSet") && replicas < expected {
-        comparison.number("replicas", expected, Some(replicas));
+        comparison.equal("replicas", expected, Some(replicas));
     }
     Some(comparison)
 }
 
 fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckResult> {
     let name = promised.name.as_str();
-    let mut same_name = context
-        .manifests
-        .workloads
-        .iter()
-        .filter(|found| (found.namespace, found.name) == (promised.namespace.as_str(), name));
+    let mut same_name = context.manifests.workloads.iter().filter(|found| is_entry_of(promised, found));
     let Some(found) = same_name.next().filter(|found| found.kind == promised.kind.as_str()) else {
         let comparison = absent(context, promised);
         return context
@@ -152,22 +138,16 @@ fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckR
         match promised.replicas_promise.as_ref().filter(|_| overridden) {
             Some(promise) => {
                 let mut replicas = Comparison::default();
-                replicas.number("replicas", expected, Some(found.initial_replicas()));
+                replicas.equal("replicas", expected, Some(found.initial_replicas()));
                 results.extend(context.result(REPLICAS, Subject::workload(name), Some(promise), replicas));
             }
             None if !overridden && may_have_more(context, promised) && found.initial_replicas() > expected => {}
-            None => inventory.number("replicas", expected, Some(found.initial_replicas())),
+            None => inventory.equal("replicas", expected, Some(found.initial_replicas())),
         }
     }
     results.extend(context.result(WORKLOAD, Subject::workload(name), promised.promise.as_ref(), inventory));
-    results.extend(context.deployment.security_of(promised).and_then(|promised| {
-        context.result(
-            SECURITY,
-            Subject::workload(name),
-            promised.promise.as_ref(),
-            compare_security(context, promised, found),
-        )
-    }));
+    results
+        .extend(context.deployment.security_of(promised).and_then(|promised| check_security(context, promised, found)));
     results
 }
 
@@ -200,11 +180,10 @@ fn inventory(context: &Context<'_>, promised: &WorkloadEntry, found: &Workload<'
     for port in &promised.ports {
         let number = port.port.value;
         let is_used = ports.iter().any(|(_, known)| *known == number);
-        let kinds = ["container", "probe", "Service"].map(str::to_owned).to_vec();
         comparison.expect(
             format!("port {number}"),
             is_used,
-            format!("to be used by some {}", kinds.join(" or ")),
+            "to be used by some container or probe or Service",
             "nothing uses it",
         );
     }
@@ -234,7 +213,7 @@ fn is_spread(found: &Workload<'_>) -> bool {
     required.chain(preferred).chain(constraints).any(keeps_apart)
 }
 
-fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload<'_>) -> Comparison {
+fn check_security(context: &Context<'_>, promised: &Security, found: &Workload<'_>) -> Option<CheckResult> {
     let mut comparison = Comparison::default();
     let pod = found.spec();
     let pod_context = &pod["securityContext"];
@@ -245,15 +224,8 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
             Value::Null => &pod_context[key],
             container_value => container_value,
         };
-        let mut flag = |key: &str, expected: bool| {
-            let found = setting(key).as_bool();
-            comparison.expect(
-                format!("{key} of {name}"),
-                found == Some(expected),
-                expected.to_string(),
-                or_absent(found),
-            );
-        };
+        let mut flag =
+            |key: &str, expected: bool| comparison.equal(format!("{key} of {name}"), expected, setting(key).as_bool());
         if promised.run_as_non_root {
             flag("runAsNonRoot", true);
         }
@@ -265,8 +237,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
         }
         for (key, id) in [("runAsUser", promised.run_as_user), ("runAsGroup", promised.run_as_group)] {
             let Some(id) = id else { continue };
-            let found = setting(key).as_i64();
-            comparison.expect(format!("{key} of {name}"), found == Some(id), id.to_string(), or_absent(found));
+            comparison.equal(format!("{key} of {name}"), id, setting(key).as_i64());
         }
         if let Some(profile) = &promised.seccomp {
             comparison.equal(format!("seccomp profile of {name}"), profile, setting("seccompProfile")["type"].as_str());
@@ -274,14 +245,13 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
         compare_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
     }
     if let Some(group) = promised.fs_group {
-        let found = pod_context["fsGroup"].as_i64();
-        comparison.expect("fsGroup", found == Some(group), group.to_string(), or_absent(found));
+        comparison.equal("fsGroup", group, pod_context["fsGroup"].as_i64());
     }
     if let Some(account) = &promised.service_account {
         comparison.equal("ServiceAccount", account, Some(service_account(pod)));
     }
     compare_account(&mut comparison, context, promised, found);
-    comparison
+    context.result(SECURITY, Subject::workload(found.name), promised.promise.as_ref(), comparison)
 }
 
 /// Compares the Linux capabilities that a container drops and adds with the promise. Inspecting the running pods is not

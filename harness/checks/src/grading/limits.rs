@@ -155,6 +155,10 @@ mod tests {
     use gauntlet_findings::{Finding, Outcome};
     use gauntlet_recording::Check;
 
+    fn lost(lost: u64, allowed: Allowed) -> Finding {
+        Losses { lost, acknowledged: 1000, allowed, examples: Default::default(), by_replica: false }.into()
+    }
+
     /// Readings for one minute on two processors.
     fn readings(runnable: u64) -> Readings {
         readings_from(0, runnable)
@@ -206,18 +210,7 @@ mod tests {
             (crashes(), 30, 100, Outcome::Failed),
             (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Failed),
         ] {
-            let pod = None;
-            let container = None;
-            let finding = Finding::from(NotStarted {
-                pod,
-                container,
-                cause,
-                log: vec![],
-                may_be_too_early: false,
-                delays: [].into(),
-                generated: [].into(),
-            });
-            let result = Check::new("a.b", "workload-starts", "p").failed(finding);
+            let result = Check::new("a.b", "workload-starts", "p").failed(cause);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
             assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);
         }
@@ -227,18 +220,11 @@ mod tests {
     fn a_minute_of_extreme_pressure_explains_unavailability_but_no_loss() {
         let away =
             || Finding::from(Unavailable { client: "db".into(), group: None, us: 55_000_000, limit_us: 5_000_000 });
-        let lost = Finding::from(Losses {
-            by_replica: false,
-            lost: 1,
-            acknowledged: 9,
-            allowed: Allowed::Count(0),
-            examples: Default::default(),
-        });
         for (finding, busy_from, runnable, expected) in [
             (away(), 0, 80, Outcome::Inconclusive),
             (away(), 0, 20, Outcome::Failed),
             (away(), 15, 80, Outcome::Failed),
-            (lost, 0, 80, Outcome::Failed),
+            (lost(1, Allowed::Count(0)), 0, 80, Outcome::Failed),
         ] {
             let result = Check::new("a.b", "c", "p").failed(finding).at(10_000);
             let result = unless_overloaded(result, &readings_from(busy_from, runnable), 60_000_000);
@@ -266,9 +252,6 @@ mod tests {
                 us: seconds * 1_000_000,
                 limit_us: 12_000_000,
             })
-        };
-        let lost = |lost, allowed| {
-            Finding::from(Losses { lost, acknowledged: 1000, allowed, examples: Default::default(), by_replica: false })
         };
         let jobs = |states: &[&str]| {
             let states = states.iter().map(|state| ((*state).to_owned(), 1)).collect();

@@ -69,21 +69,14 @@ fn lost_outside<'a>(attempts: &'a [Attempt], faults: &[TimeWindow]) -> Vec<&'a A
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_histories::history::{Operation, Stamp};
+    use gauntlet_histories::checkers::testing;
+    use gauntlet_histories::history::Operation;
 
     #[test]
     fn a_message_may_be_lost_from_the_begin_of_a_fault_until_its_pair_delivers_again() {
-        let attempt = |(at, outcome): (usize, char)| Attempt {
-            client: String::new(),
-            process: 0,
-            id: at as u64,
-            group: None,
-            op: Operation::WriteAndRead { target: String::new() },
-            invoked: Stamp { mono_us: 0, wall_us: at as u64 },
-            completed: None,
-            outcome: if outcome == '+' { Outcome::Ok } else { Outcome::Failed },
-            reply: None,
-            error: None,
+        let attempt = |(at, outcome): (usize, char)| {
+            let outcome = if outcome == '+' { Outcome::Ok } else { Outcome::Failed };
+            testing::attempt(Operation::WriteAndRead { target: String::new() }, at as u64, None, outcome, None)
         };
         let fault = TimeWindow { from_us: 2, to_us: 4 };
         for (outcomes, lost) in [("++-+--++", vec![]), ("+-+++++", vec![1]), ("++---+-+", vec![6]), ("+++++--", vec![])]

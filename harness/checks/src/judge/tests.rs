@@ -242,20 +242,26 @@ fn a_store_may_lose_writes_with_a_member_in_any_of_its_workloads() {
     }
 }
 
+/// A store with the workloads `db` and `copy`, of which those in `lost` are kept down.
+fn store_without(lost: &[&str]) -> Judgement {
+    let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
+    let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
+    Judgement {
+        faults: lost.iter().map(|workload| fault(workload, KeptDown, 1, 1)).collect(),
+        workloads: members.into_iter().map(|key| (key, role.clone())).collect(),
+        ..Judgement::default()
+    }
+}
+
 #[test]
 fn the_members_of_a_store_replace_each_other_across_workloads() {
     let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
-    let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
     for (lost, servers, expected) in [
         (&["db"][..], members.clone(), false),
         (&["db", "copy"], members.clone(), true),
         (&["db"], ["shop/db".to_owned()].into(), true),
     ] {
-        let judgement = Judgement {
-            faults: lost.iter().map(|workload| fault(workload, KeptDown, 1, 1)).collect(),
-            workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
-            ..Judgement::default()
-        };
+        let judgement = store_without(lost);
         let tolerated_outages = judgement.tolerated_outages(&servers, Tolerable::Failover, &Default::default());
         assert_eq!(
             tolerated_outages.iter().any(|excuse| excuse.window.contains(150 * SECOND)),
@@ -267,15 +273,9 @@ fn the_members_of_a_store_replace_each_other_across_workloads() {
 
 #[test]
 fn an_outage_of_a_member_that_does_not_serve_the_requests_is_marked() {
-    let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
-    let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
     let servers: BTreeSet<String> = ["shop/db".to_owned()].into();
     for (lost, expected) in [("db", false), ("copy", true)] {
-        let judgement = Judgement {
-            faults: vec![fault(lost, KeptDown, 1, 1)],
-            workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
-            ..Judgement::default()
-        };
+        let judgement = store_without(&[lost]);
         let outages = judgement.tolerated_outages(&servers, Tolerable::Failover, &Default::default());
         assert_eq!(outages[0].is_of_other_member, expected, "{lost}");
     }
@@ -319,17 +319,7 @@ fn requests(server: &str, tolerable: Tolerable, fault: FaultInterval, failed: Ra
 #[test]
 fn an_applications_outage_is_tolerated_for_as_long_as_its_store_does_not_serve_and_half_a_minute() {
     let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
-    let store = StoreData {
-        workload: "shop/db".to_owned(),
-        members: BTreeSet::new(),
-        model: Model::Writes,
-        tolerance: replicated(None, None),
-        confirms_by_replica: false,
-        stream: String::new(),
-        consumer: None,
-    };
-    let data = Data::Store(store.into());
-    judgement.writers.push(Writer { check: Check::new("s", "c", "p"), client: "db".to_owned(), data });
+    judgement.writers.push(Writer { client: "db".to_owned(), ..writer(Model::Writes, replicated(None, None)) });
     for (of_store, of_application, expected) in [
         (100..140, 100..168, PASSED),
         (100..140, 100..180, FAILED),
