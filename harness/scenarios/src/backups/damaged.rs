@@ -1,7 +1,6 @@
 //! Runs the contract's restore procedure on damaged backups, which it must refuse.
 
 use super::names as files;
-use super::restore;
 use super::take::{self, Target};
 use crate::backups::steps;
 use gauntlet_engine::ScenarioContext;
@@ -51,17 +50,17 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let entries = take::list(ctx, target).await?;
     let times = entries.iter().filter_map(|entry| files::time_in(pattern, &entry.path));
     let time = times.max().ok_or_else(|| Error::harness("the backup that was restored is gone"))?;
-    let file = steps::fill(pattern, time);
+    let file = files::fill(pattern, time);
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let mut attempts = Vec::new();
     for &damage in kinds {
         let fault = TruncateFile::damaged(target.pvc(ctx).await?, &file, damage);
         let name = damage.to_string();
-        let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
+        let restored = ctx.with_fault(fault, &control, steps::restore(ctx, target, time, &name)).await?;
         attempts.extend(restored.map(|result| (damage, result)));
     }
     let check = target.check(ctx, INTACT_BACKUP_RESTORES);
-    let intact = restore::restore(ctx, target, time, "intact").await?;
+    let intact = steps::restore(ctx, target, time, "intact").await?;
     let is_restorable = intact.is_ok();
     ctx.record(match intact {
         Ok(()) => check.passed(AsExpected),

@@ -6,10 +6,10 @@ use super::comparison::{DATA_RESTORED, Restored, is_restored};
 use super::dataset::TestDataset;
 use super::incomplete::{attempt, incomplete, named_like_backups};
 use super::procedure::{Backups, Round};
-use super::records::RecordsBefore;
-use super::restore;
+use super::records;
 use super::section::Backup;
 use super::settling::settled;
+use super::steps;
 use super::take::{self, BACKUP_JOB, Target};
 use super::wipe::Wipe;
 use crate::clients::checks::SERVED_AFTER_FAULT;
@@ -113,7 +113,8 @@ pub struct Documented<'a> {
     /// Whether the backup's Job mounts a PVC with the store's data, and so may work while the servers are down.
     mounts_data: bool,
     loss: Loss,
-    records: Option<RecordsBefore<'a>>,
+    /// The clients that have written records, if the contract has any.
+    records: Option<Fleet<'a>>,
     taken: Option<Taken>,
 }
 
@@ -145,7 +146,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         self.loss = Loss::of(round);
         let filled = self.dataset.fill(self.loss.cycle()).await?;
         self.ctx.note(format!("test dataset: {filled}"));
-        self.records = Some(RecordsBefore::write(self.ctx, &format!("records-{}", self.loss.cycle())).await?);
+        self.records = records::write(self.ctx, &format!("records-{}", self.loss.cycle())).await?;
         Ok(())
     }
 
@@ -211,12 +212,12 @@ impl<'a> Backups<'a> for Documented<'a> {
         }]))
     }
 
-    async fn conclude(&mut self, _: Round) -> Result<bool, Error> {
+    async fn conclude(&mut self) -> Result<bool, Error> {
         if !self.is_steady().await || !self.check_served().await? {
             return Ok(false);
         }
         if let Some(records) = self.records.take() {
-            records.check().await?;
+            records.finish().await?;
         }
         Ok(true)
     }
@@ -303,7 +304,7 @@ impl<'a> Documented<'a> {
     async fn check_taken(&self, ended: Option<&Ended>) -> Result<Option<String>, Error> {
         let Self { ctx, target, .. } = *self;
         let check = target.check(ctx, BACKUP_JOB);
-        ctx.check_step(&check, take::succeeded(ended, target.backup.within.0).map(drop));
+        ctx.check_step(&check, take::succeeded(ended, target.backup.within.0));
         let Some(ended) = ended else { return Ok(None) };
         let patterns = target.patterns();
         let entries = take::list(ctx, target).await?;
@@ -330,7 +331,7 @@ impl<'a> Documented<'a> {
         let started = Instant::now();
         let target = Target { backup: &taken.backup, ..self.target };
         let restored = match &taken.time {
-            Some(time) => restore::restore(self.ctx, target, time, self.loss.word()).await?,
+            Some(time) => steps::restore(self.ctx, target, time, self.loss.word()).await?,
             None => Err(NoCompleteBackup.into()),
         };
         let has_worked = restored.is_ok();

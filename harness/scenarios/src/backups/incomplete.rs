@@ -16,7 +16,7 @@ use std::time::Duration;
 
 findings! {
     BackupJobEnded { end: JobEnd, files: LeftFiles } = "backup-job-ended"
-        => format!("{}{}", job_end(end), left_files(files));
+        => format!("{end}{}", left_files(files));
 }
 
 /// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the files
@@ -85,17 +85,15 @@ fn at_most_one_retry(mut job: Value) -> Value {
 }
 
 /// How a Job ended.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum JobEnd {
+    #[error("the job reported success")]
     Succeeded,
-    Failed {
-        message: String,
-    },
-    /// The Job was still running after this time.
-    Running {
-        after_us: u64,
-    },
+    #[error("the job failed ({message})")]
+    Failed { message: String },
+    #[error("the job had not finished after {}", seconds(*.after_us))]
+    Running { after_us: u64 },
 }
 
 /// Files that were left behind.
@@ -109,14 +107,6 @@ pub enum LeftFiles {
     Unknown {
         message: String,
     },
-}
-
-fn job_end(end: &JobEnd) -> String {
-    match end {
-        JobEnd::Succeeded => "the job reported success".to_owned(),
-        JobEnd::Failed { message } => format!("the job failed ({message})"),
-        JobEnd::Running { after_us } => format!("the job had not finished after {}", seconds(*after_us)),
-    }
 }
 
 fn left_files(files: &LeftFiles) -> String {

@@ -8,7 +8,7 @@
 //!   [`scenario`], `kinds`: the scenario that runs this test for each kind of store
 //! - [`take`]: runs the Job of a documented backup and lists its files; [`names`]: the timestamps in their names
 //! - [`dataset`]: the test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
-//! - `restore`: the documented restore; `damaged`: restores from damaged files, which must fail
+//! - `damaged`: restores from damaged files, which must fail
 //! - `incomplete`: a Job that cannot save everything, which must fail
 //! - [`steps`]: runs the steps of a documented restore; [`job_end`]: waits for the end of a Job
 
@@ -25,7 +25,6 @@ pub mod names;
 mod observed;
 mod procedure;
 pub mod records;
-mod restore;
 pub mod scenario;
 pub mod section;
 pub mod settling;

@@ -1,6 +1,9 @@
 //! Names of backup files: the contract's pattern with `{time}` and `{stream}`, and the timestamp in a name.
 
-use crate::backups::steps::fill;
+/// Substitutes the timestamp into the pattern.
+pub fn fill(pattern: &str, time: &str) -> String {
+    pattern.replace("{time}", time)
+}
 
 /// Returns the timestamp (`YYYYMMDDTHHMMSSZ`) in a path that matches the pattern. If the pattern has `{time}` more than
 /// once, the path must have the same timestamp in each place.

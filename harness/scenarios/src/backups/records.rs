@@ -13,37 +13,22 @@ const RESTORED: Situation = Situation::unplanned("restored", "after the restore"
 const MIN_SUCCESSES: u64 = 30;
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(120);
 
-/// Clients that have written their records, and wait to read them back. `None` if the contract has no records.
-pub struct RecordsBefore<'a>(Option<Fleet<'a>>);
-
-impl<'a> RecordsBefore<'a> {
-    /// Starts the clients, lets them write records, and stops them. `part` is a name that distinguishes these clients
-    /// from the scenario's other clients.
-    ///
-    /// # Errors
-    /// The clients could not be started, or made no progress.
-    pub async fn write(ctx: &'a ScenarioContext, part: &str) -> Result<Self, Error> {
-        let clients = Client::for_records(ctx.overlay_contract());
-        if clients.is_empty() {
-            return Ok(Self(None));
-        }
-        let fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
-        fleet.enter(RESTORED, vec![]);
-        fleet
-            .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)
-            .await?
-            .map_err(|late| Error::harness(late.to_string()))?;
-        fleet.stop().await.map(|()| Self(Some(fleet)))
+/// Starts the clients, lets them write records, and stops them. They read the records back when the fleet is finished.
+/// `part` is a name that distinguishes these clients from the scenario's other clients. Returns `None` if the contract
+/// has no records.
+///
+/// # Errors
+/// The clients could not be started, or made no progress.
+pub async fn write<'a>(ctx: &'a ScenarioContext, part: &str) -> Result<Option<Fleet<'a>>, Error> {
+    let clients = Client::for_records(ctx.overlay_contract());
+    if clients.is_empty() {
+        return Ok(None);
     }
-
-    /// Reads the records back and judges them.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
-    pub async fn check(self) -> Result<(), Error> {
-        if let Some(fleet) = self.0 {
-            fleet.finish().await?;
-        }
-        Ok(())
-    }
+    let fleet = Fleet::writing(ctx, part, Load::LIGHT, clients).await?;
+    fleet.enter(RESTORED, vec![]);
+    fleet
+        .await_progress(|_| true, MIN_SUCCESSES, MIN_SUCCESSES_WITHIN)
+        .await?
+        .map_err(|late| Error::harness(late.to_string()))?;
+    fleet.stop().await.map(|()| Some(fleet))
 }

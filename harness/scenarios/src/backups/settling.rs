@@ -5,7 +5,7 @@ use gauntlet_checks::input::Read;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::dataset::comparison::DatasetComparison;
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 
 /// How long a restored store may take to load its data and catch up, so that clients can read everything.
@@ -28,7 +28,7 @@ pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &
         }
         let is_at_rest = comparison.is_some() && dataset.is_at_rest().await.is_ok();
         let comparison = comparison.filter(|_| is_at_rest);
-        let is_final = readings.lock().unwrap_or_else(PoisonError::into_inner).is_final(at, comparison);
+        let is_final = readings.lock().is_final(at, comparison);
         if is_final { Ok(read) } else { Err(read) }
     };
     let settled = ctx.poll_until("all data to be as it was", SETTLES_WITHIN, poll).await;

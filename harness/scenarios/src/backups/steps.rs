@@ -1,6 +1,8 @@
 //! Runs the steps of a restore. Only steps in the contract are run.
 
 use crate::backups::job_end::await_end;
+use crate::backups::names::fill;
+use crate::backups::take::Target;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{jobs, ready};
 use gauntlet_engine::ScenarioContext;
@@ -21,15 +23,13 @@ findings! {
 
 /// The settings that all steps of one restore share.
 #[derive(Clone, Copy)]
-pub struct Procedure<'a> {
-    pub ctx: &'a ScenarioContext,
-    pub namespace: &'a str,
+struct Procedure<'a> {
+    ctx: &'a ScenarioContext,
+    namespace: &'a str,
     /// How long each step may take.
-    pub within: Duration,
+    within: Duration,
     /// The time of the backup that `{time}` stands for.
-    pub time: &'a str,
-    /// Part of this procedure's Job names, to keep them unique.
-    pub part: &'a str,
+    time: &'a str,
 }
 
 /// Why a step did not complete: it failed, or Gauntlet could not run it.
@@ -53,40 +53,43 @@ fn describe(step: &RestoreStep) -> String {
     }
 }
 
-impl Procedure<'_> {
-    /// Runs the steps in order. The inner error describes the first step that failed.
-    ///
-    /// # Errors
-    /// Gauntlet could not run a step.
-    pub async fn take(self, steps: &[RestoreStep]) -> Result<Result<(), Finding>, Error> {
-        for (number, step) in steps.iter().enumerate() {
-            let position = number + 1;
-            let of = steps.len();
-            let action = describe(step);
-            self.ctx.note(format!("restore, step {position} of {of}: {action}"));
-            match self.take_step(step, number).await {
-                Ok(()) => {}
-                Err(Stopped::Failed(message)) => {
-                    return Ok(Err(RestoreFailed { step: position, of, action, message }.into()));
-                }
-                Err(Stopped::Error(error)) => return Err(error),
-            }
-        }
-        Ok(Ok(()))
-    }
-
-    async fn take_step(self, step: &RestoreStep, number: usize) -> Result<(), Stopped> {
-        match step {
-            RestoreStep::DeletePod { pod } => self.delete_pod(pod).await,
-            RestoreStep::AwaitReady { workload } => self.await_ready(workload).await,
-            RestoreStep::RerunJob { job } => self.rerun(job).await,
+/// Runs the restore steps, in order, for the backup taken at `time`. The inner error describes the first step that
+/// failed. `part` goes into the names of Jobs, to distinguish the Jobs of different restores.
+///
+/// # Errors
+/// Gauntlet could not run a step.
+pub async fn restore(
+    ctx: &ScenarioContext,
+    target: Target<'_>,
+    time: &str,
+    part: &str,
+) -> Result<Result<(), Finding>, Error> {
+    let procedure = Procedure { ctx, namespace: target.namespace(), within: target.backup.within.0, time };
+    let of = target.backup.restore.len();
+    for (number, step) in target.backup.restore.iter().enumerate() {
+        let position = number + 1;
+        let action = describe(step);
+        ctx.note(format!("restore, step {position} of {of}: {action}"));
+        let taken = match step {
+            RestoreStep::DeletePod { pod } => procedure.delete_pod(pod).await,
+            RestoreStep::AwaitReady { workload } => procedure.await_ready(workload).await,
+            RestoreStep::RerunJob { job } => procedure.rerun(job).await,
             RestoreStep::RunJob { from, env } => {
-                let job = format!("gauntlet-{}-{}-{number}", self.ctx.slug(), self.part);
-                self.run_job(&job, from, env).await
+                procedure.run_job(&format!("gauntlet-{}-{part}-{number}", ctx.slug()), from, env).await
             }
+        };
+        match taken {
+            Ok(()) => {}
+            Err(Stopped::Failed(message)) => {
+                return Ok(Err(RestoreFailed { step: position, of, action, message }.into()));
+            }
+            Err(Stopped::Error(error)) => return Err(error),
         }
     }
+    Ok(Ok(()))
+}
 
+impl Procedure<'_> {
     async fn rerun(self, job: &str) -> Result<(), Stopped> {
         let access = self.ctx.access();
         let Some(new_job) = jobs::rerunnable(access, self.namespace, job).await? else {
@@ -162,9 +165,4 @@ impl Procedure<'_> {
             ctx.view().until(&format!("{pod} to be deleted"), Duration::from_secs(60), ctx.progress(), leaves).await;
         left.map_err(Stopped::Error)
     }
-}
-
-/// Substitutes the timestamp into the pattern.
-pub fn fill(pattern: &str, time: &str) -> String {
-    pattern.replace("{time}", time)
 }

@@ -35,12 +35,9 @@ check_kinds! {
 }
 
 findings! {
-    BackupFiles { time: Option<String>, expected: Vec<String>, found: Vec<String> } = "backup-files" => match time {
-        Some(time) => format!("the files from {time}"),
-        None => {
-            let found = if found.is_empty() { "no files at all".to_owned() } else { words::list(found) };
-            format!("no complete set of {} from the time of the job; found {found}", words::list(expected))
-        }
+    BackupFiles { time: Option<String>, expected: Vec<String>, found: Vec<String> } = "backup-files" => {
+        let found = if found.is_empty() { "no files at all".to_owned() } else { words::list(found) };
+        format!("no complete set of {} from the time of the job; found {found}", words::list(expected))
     };
     JobFailedEarly { job: String } = "job-failed-early" => format!(
             "the job {job} failed within seconds, and NetworkPolicies can take up to 1.2 s to allow a new pod's \
@@ -80,14 +77,10 @@ impl<'a> Target<'a> {
         &self.workload.namespace.value
     }
 
-    /// The promise that the backup's checks belong to, or the backup's name if the contract names none.
-    pub fn promise(&self) -> &'a str {
-        self.backup.promise.as_ref().map_or(&self.backup.name.value, |promise| promise.as_str())
-    }
-
-    /// A check about the store under the backup's promise.
+    /// A check about the store under the backup's promise, or under the backup's name if the contract names none.
     pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
-        ctx.check(name, self.promise()).about(Subject::store(&self.store.name.value))
+        let promise = self.backup.promise.as_ref().map_or(self.backup.name.value.as_str(), |promise| promise.as_str());
+        ctx.check(name, promise).about(Subject::store(&self.store.name.value))
     }
 
     /// The path patterns of all files that one backup writes.
@@ -182,14 +175,11 @@ pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry
 ///
 /// # Errors
 /// The job failed or timed out.
-pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Finding> {
+pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<(), Finding> {
     match ended {
-        Some(ended) if ended.succeeded => Ok(ended),
+        Some(ended) if ended.succeeded => Ok(()),
         Some(ended) => Err(Finding::quote(&ended.why)),
-        None => {
-            let after_us = micros(within);
-            Err(TimedOut { after_us, limit_us: None, last_seen: None }.into())
-        }
+        None => Err(TimedOut { after_us: micros(within), limit_us: None, last_seen: None }.into()),
     }
 }
 

@@ -83,7 +83,7 @@ pub struct Bucket<'a> {
     cron_job: String,
     settings: Settings,
     /// Why no Job of the CronJob may be started.
-    why_not_runnable: Option<Finding>,
+    pub why_not_runnable: Option<Finding>,
     /// The servers that are part of the deployment, such as MinIO.
     deployed_servers: Vec<Server>,
     /// Gauntlet's server, if it replaces an endpoint outside the deployment.
@@ -166,11 +166,6 @@ impl<'a> Bucket<'a> {
         }
         let keys = keys::of_job(self.ctx, &self.namespace, &self.settings).await?;
         Stub::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
-    }
-
-    /// Returns the reason why the CronJob's Jobs must not be run, or `None` if they may run.
-    pub fn why_not_runnable(&self) -> Option<Finding> {
-        self.why_not_runnable.clone()
     }
 
     fn servers(&self) -> Vec<&Server> {

@@ -57,9 +57,7 @@ pub trait Backups<'a>: Send + Sync {
     async fn restore(&mut self, round: Round) -> Result<Option<Vec<Restored<'a>>>, Error>;
 
     /// Runs the last checks of a round, after all data was restored. An example is the check that clients work again.
-    async fn conclude(&mut self, _round: Round) -> Result<bool, Error> {
-        Ok(true)
-    }
+    async fn conclude(&mut self) -> Result<bool, Error>;
 }
 
 /// Returns whether both rounds have restored everything.
@@ -94,5 +92,5 @@ async fn run_round<'a>(ctx: &'a ScenarioContext, backups: &mut dyn Backups<'a>, 
         is_complete &= comparison::is_complete(ctx, store_inventories.into_iter().collect(), restored).await;
         is_complete &= restored.has_test_data;
     }
-    Ok(is_complete && backups.conclude(round).await?)
+    Ok(is_complete && backups.conclude().await?)
 }

@@ -112,7 +112,7 @@ impl<'a> Backups<'a> for Observed<'a> {
         Ok(Some(self.restore_all(round).await))
     }
 
-    async fn conclude(&mut self, _: Round) -> Result<bool, Error> {
+    async fn conclude(&mut self) -> Result<bool, Error> {
         Ok(!self.backups().is_empty() && !self.has_failed())
     }
 }

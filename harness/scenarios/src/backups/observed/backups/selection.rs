@@ -63,7 +63,7 @@ impl<'a> Observed<'a> {
     /// Keeps the trial if its Jobs can be tested. Otherwise reports why not, and closes it.
     async fn add(&mut self, trial: Trial<'a>) -> Result<(), Error> {
         let can_keep_files = volumes::can_keep_files(&trial.candidate.pod) || trial.bucket.may_be_used();
-        match trial.bucket.why_not_runnable() {
+        match trial.bucket.why_not_runnable.clone() {
             Some(why) if trial.candidate.is_named_like_backup => trial.cannot_test(why),
             Some(why) => self.ctx.record_gap(Subject::workload(trial.name()), why),
             None if !can_keep_files && !trial.candidate.is_named_like_backup => {
