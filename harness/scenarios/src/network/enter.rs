@@ -3,15 +3,15 @@
 
 use super::parties::{LIVES_FOR, Names, PREFIX, StubPod};
 use super::plan::ProbeIdentity;
-use super::prober::{Member, ProbeSource, Role, is_opaque};
+use super::prober::{Member, ProbeSource, Role};
 use futures::future::join_all;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{probe, ready};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_model::connections::policies::Subject;
 use gauntlet_model::contract::workload::WorkloadEntry;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A pod that rejected the ephemeral container, with the reason.
@@ -61,13 +61,8 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
 
 /// For each workload, the first pod that rejected the container. One stub pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
-    let is_first =
-        |index: usize, candidate: &Refused| !refused[..index].iter().any(|other| other.workload == candidate.workload);
-    refused
-        .iter()
-        .enumerate()
-        .filter(move |(index, candidate)| is_first(*index, candidate))
-        .map(|(_, candidate)| candidate)
+    let mut workloads = BTreeSet::new();
+    refused.iter().filter(move |refused| workloads.insert(&refused.workload))
 }
 
 impl Refused {
@@ -81,17 +76,8 @@ impl Refused {
     /// The pod as a destination-only member, if it has an address.
     pub fn member(&self) -> Option<Member> {
         let namespace = self.pod.namespace().unwrap_or_default();
-        Some(Member {
-            who: ProbeIdentity::Pods(self.workload.clone()),
-            pod: self.pod.name_any(),
-            container: String::new(),
-            address: self.pod.status.as_ref()?.pod_ip.clone()?,
-            node: self.pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
-            subject: Subject::from_pod(&self.pod),
-            is_opaque: is_opaque(&self.pod),
-            namespace,
-            role: Role::Destination,
-        })
+        let who = ProbeIdentity::Pods(self.workload.clone());
+        Member::from_pod(ProbeSource::own(who, &namespace, &self.pod.name_any(), Role::Destination), &self.pod)
     }
 }
 

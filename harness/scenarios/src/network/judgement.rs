@@ -101,7 +101,7 @@ impl Judgement<'_> {
         let probes = self.probe_plan.probes(cell).into_iter().enumerate();
         let probes: Vec<_> = probes.filter(|(index, _)| includes_probe(*index)).map(|(_, probe)| probe).collect();
         let results = probes.iter().map(|(prober, member, target, _)| Probed {
-            way: format!("{} → {target}", member.pod),
+            way: format!("{} → {target}", member.source.pod),
             seen: self.sweep.result(*prober, target),
             control: self.controls.get(target).copied().unwrap_or(no_controls),
         });

@@ -5,7 +5,7 @@
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StubPod};
 use super::plan::{Plan, ProbeIdentity};
-use super::prober::{Member, ProbeSource, Role, is_opaque};
+use super::prober::{Member, ProbeSource, Role};
 use gauntlet_cluster::access::{error_message, unless_missing};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::ready::is_running;
@@ -15,7 +15,6 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::pod_template::Place;
-use gauntlet_model::connections::policies::Subject;
 use gauntlet_model::contract::network::Network;
 use gauntlet_model::contract::workload::{WorkloadEntry, WorkloadKind};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
@@ -23,7 +22,6 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Service};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,15 +57,22 @@ impl Members {
         let parties = parties::for_plan(deployment, plan, &names);
         let peers = parties::peers(network, plan, &names);
         let mut members = Self::none(names.clone());
-        members.make_namespaces(ctx, &parties::namespaces(&parties, &peers, &names)).await?;
+        for name in parties::namespaces(&parties, &peers, &names) {
+            if namespaces::ensure(ctx.access(), &ctx.run, name).await? {
+                members.made_namespaces.push(name.to_owned());
+            }
+        }
         let (mut sources, refused_pods) = enter_pods(ctx).await;
         let stubs = members.stubs(ctx, &refused_pods, peers).await?;
         let image = ctx.cluster().agent_image();
-        let harness_pods =
+        let harness_pods: Vec<Value> =
             parties.iter().map(|party| party.pod(image)).chain(parties::canaries(image, &names)).collect();
         let stub_pods = stubs.iter().map(|(stub, uid)| stub.pod(image, (&names.owner(), uid))).collect();
-        let created = members.apply(ctx, harness_pods, stub_pods).await;
-        created.map_err(|error| error.doing("cannot create the probe pods"))?;
+        // Stub pods are in the namespaces of the pods that they replace.
+        for (pods, allowed) in [(harness_pods, Namespaces::OfRun), (stub_pods, Namespaces::Any)] {
+            let created = own_pods::create(ctx.access(), &ctx.run, pods, allowed, RUNNING_WITHIN, ctx.progress()).await;
+            created.map_err(|error| error.doing("cannot create the probe pods"))?;
+        }
         let harness_pods = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
         let stubs = stubs.into_iter().map(|(stub, _)| (stub.who, stub.namespace, stub.name, Role::Source));
         for (who, namespace, pod, role) in harness_pods.chain(stubs) {
@@ -80,23 +85,6 @@ impl Members {
         members.running(ctx, &sources).await?;
         members.all.extend(refused_pods.iter().filter_map(Refused::member));
         Ok(members)
-    }
-
-    /// Creates pods in harness namespaces, and stub pods in the namespaces of the pods that they replace.
-    async fn apply(&self, ctx: &ScenarioContext, harness_pods: Vec<Value>, stub_pods: Vec<Value>) -> Result<(), Error> {
-        let access = ctx.access();
-        let run = &ctx.run;
-        own_pods::create(access, run, harness_pods, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await?;
-        own_pods::create(access, run, stub_pods, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await
-    }
-
-    async fn make_namespaces(&mut self, ctx: &ScenarioContext, names: &BTreeSet<&str>) -> Result<(), Error> {
-        for name in names.iter().copied() {
-            if namespaces::ensure(ctx.access(), &ctx.run, name).await? {
-                self.made_namespaces.push(name.to_owned());
-            }
-        }
-        Ok(())
     }
 
     /// Stub pods for peers, Jobs, CronJobs and pods that rejected the container, each with the uid of its owner.
@@ -173,19 +161,19 @@ impl Members {
     }
 
     fn in_role<'a>(&'a self, who: &'a ProbeIdentity, role: Role) -> impl Iterator<Item = (usize, &'a Member)> {
-        let is_canary = |member: &Member| parties::CANARIES.contains(&member.pod.as_str());
-        let has_role = move |member: &Member| [role, Role::Both].contains(&member.role);
+        let is_canary = |member: &Member| parties::CANARIES.contains(&member.source.pod.as_str());
+        let has_role = move |member: &Member| [role, Role::Both].contains(&member.source.role);
         let members = self.all.iter().enumerate();
-        members.filter(move |(_, member)| member.who == *who && has_role(member) && !is_canary(member))
+        members.filter(move |(_, member)| member.source.who == *who && has_role(member) && !is_canary(member))
     }
 
     /// Whether the member at that index can probe.
     pub fn can_probe(&self, index: usize) -> bool {
-        self.all.get(index).is_some_and(|member| member.role != Role::Destination)
+        self.all.get(index).is_some_and(|member| member.source.role != Role::Destination)
     }
 
     pub fn named(&self, pod: &str) -> Option<&Member> {
-        self.all.iter().find(|member| member.pod == pod)
+        self.all.iter().find(|member| member.source.pod == pod)
     }
 
     /// Deletes the harness objects. Ephemeral containers cannot be removed; they exit by themselves.
@@ -252,22 +240,11 @@ async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Val
 /// # Errors
 /// The pod or container is not running yet.
 pub fn member(snapshot: &Snapshot, source: &ProbeSource) -> Result<Member, String> {
-    let ProbeSource { who, namespace, pod: name, container, role } = source;
+    let ProbeSource { namespace, pod: name, container, .. } = source;
     let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
     let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
     let is_container_running = statuses.into_iter().any(|status| status.name == *container && is_running(status));
-    let address = status.pod_ip.clone().filter(|_| is_container_running);
-    let address = address.ok_or_else(|| format!("{namespace}/{name} {container} does not run"))?;
-    Ok(Member {
-        who: who.clone(),
-        namespace: namespace.clone(),
-        pod: name.clone(),
-        container: container.clone(),
-        address,
-        node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
-        subject: Subject::from_pod(pod),
-        is_opaque: is_opaque(pod),
-        role: *role,
-    })
+    let member = Member::from_pod(source.clone(), pod).filter(|_| is_container_running);
+    member.ok_or_else(|| format!("{namespace}/{name} {container} does not run"))
 }

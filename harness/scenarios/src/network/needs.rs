@@ -193,6 +193,17 @@ metadata: {name: web}
 spec: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [RULES]}
 ";
 
+    /// The needs of the shop, if the calls that `is_observed` accepts were seen.
+    fn needs(address: &str, rules: &str, is_observed: impl Fn(&Edge) -> bool) -> Vec<IfDenied> {
+        let text = SHOP.replace("ADDRESS", address).replace("RULES", rules);
+        let all = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
+        let manifests = Manifests::new(&all);
+        let tried = |edge: &Edge| Edge { is_observed: is_observed(edge), ..edge.clone() };
+        let mut graph = Graph::default();
+        graph.add(declared::graph(&manifests).edges().iter().map(tried));
+        find(&graph, &[], &manifests).iter().map(|need| need.if_denied).collect()
+    }
+
     #[test]
     fn a_dropped_lookup_fails_if_a_setting_or_a_rule_shows_what_it_was_for() {
         for (address, rules, expected) in [
@@ -200,13 +211,7 @@ spec: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [R
             ("none", "{ports: [{port: 80}]}", Failure),
             ("none", "{to: [{podSelector: {}}]}", Warning),
         ] {
-            let text = SHOP.replace("ADDRESS", address).replace("RULES", rules);
-            let all = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-            let manifests = Manifests::new(&all);
-            let tried = |edge: &Edge| Edge { is_observed: edge.to == Peer::dns(), ..edge.clone() };
-            let mut graph = Graph::default();
-            graph.add(declared::graph(&manifests).edges().iter().map(tried));
-            assert_eq!(find(&graph, &[], &manifests).pop().unwrap().if_denied, expected, "{address} {rules}");
+            assert_eq!(needs(address, rules, |edge| edge.to == Peer::dns()).pop(), Some(expected), "{address} {rules}");
         }
     }
 
@@ -222,13 +227,7 @@ spec: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [R
             ("cart:80", cart, false, &[Nothing, Failure]),
             ("cart:80", cart, true, &[Nothing, Warning]),
         ] {
-            let text = SHOP.replace("ADDRESS", address).replace("RULES", rules);
-            let all = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
-            let manifests = Manifests::new(&all);
-            let mut graph = Graph::default();
-            graph.add(declared::graph(&manifests).edges().iter().map(|edge| Edge { is_observed, ..edge.clone() }));
-            let found: Vec<IfDenied> = find(&graph, &[], &manifests).iter().map(|need| need.if_denied).collect();
-            assert_eq!(found, call_and_dns, "{address} {rules} {is_observed}");
+            assert_eq!(needs(address, rules, |_| is_observed), call_and_dns, "{address} {rules} {is_observed}");
         }
     }
 }

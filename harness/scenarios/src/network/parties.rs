@@ -11,7 +11,7 @@
 //! - Their controller must not adopt it. Controllers adopt only pods without a controller, so the stub pod's owner
 //!   reference names a ConfigMap of Gauntlet as its controller.
 
-use super::plan::{self, OWN_PORT, Plan, ProbeIdentity};
+use super::plan::{OWN_PORT, Plan, ProbeIdentity};
 use gauntlet_cluster::{agent_pod, ownership};
 use gauntlet_manifests::pod_template::service_account;
 use gauntlet_manifests::selector::{self, Labels};
@@ -79,36 +79,25 @@ pub struct Party {
 /// The pods without labels and the look-alikes that a plan needs. Stub pods are built separately, since some of them
 /// copy a pod or a pod template that must first be read from the cluster.
 pub fn for_plan(deployment: OverlayContract<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
-    let harness_pod = |who: ProbeIdentity, name: String, labels: Labels, listen: Vec<u16>| Party {
+    let harness_pod = |who: ProbeIdentity, namespace: &str, name: String| Party {
         who,
-        namespace: names.namespace.clone(),
+        namespace: namespace.to_owned(),
         name,
-        labels,
-        listen,
+        labels: Labels::new(),
+        listen: vec![OWN_PORT],
     };
-    let mut parties = vec![harness_pod(ProbeIdentity::Foreign, "foreign".to_owned(), Labels::new(), vec![OWN_PORT])];
+    let mut parties = vec![harness_pod(ProbeIdentity::Foreign, &names.namespace, "foreign".to_owned())];
     for name in plan.look_alikes() {
-        let ports =
-            deployment.workload(name).map(|workload| workload.ports.iter().map(|port| port.port.value).collect());
-        let labels = plan::labels_of(deployment, name);
-        parties.push(harness_pod(
-            ProbeIdentity::LookAlike(name.to_owned()),
-            format!("like-{name}"),
-            labels,
-            ports.unwrap_or_default(),
-        ));
+        let ports = deployment.workload(name).into_iter().flat_map(|workload| &workload.ports);
+        parties.push(Party {
+            labels: deployment.workload(name).map(|workload| workload.labels.clone()).unwrap_or_default(),
+            listen: ports.map(|port| port.port.value).collect(),
+            ..harness_pod(ProbeIdentity::LookAlike(name.to_owned()), &names.namespace, format!("like-{name}"))
+        });
     }
     for source in &plan.sources {
         if let ProbeIdentity::Stranger(namespace) = &source.who {
-            let namespace = namespace.clone();
-            let name = names.prefixed("stranger");
-            parties.push(Party {
-                who: source.who.clone(),
-                namespace,
-                name,
-                labels: Labels::new(),
-                listen: vec![OWN_PORT],
-            });
+            parties.push(harness_pod(source.who.clone(), namespace, names.prefixed("stranger")));
         }
     }
     parties
@@ -120,7 +109,7 @@ pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StubPod> {
         ProbeIdentity::Peer(name) => Some(name),
         _ => None,
     });
-    let peers = peer_names.filter_map(|name| plan::peer(network, name));
+    let peers = peer_names.filter_map(|name| network.peers.iter().find(|peer| peer.name.value == *name));
     peers
         .map(|peer| StubPod {
             who: ProbeIdentity::Peer(peer.name.value.clone()),
@@ -251,6 +240,7 @@ pub fn pod(image: &str, namespace: &str, name: &str, labels: &Labels, listen: &[
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::network::plan::Additions;
 
     fn stub() -> StubPod {
         let labels = json!({"app": "backup", "batch.kubernetes.io/job-name": "b-1", "job-name": "b-1"});
@@ -300,15 +290,19 @@ mod tests {
         }
     }
 
-    #[test]
-    fn look_alikes_listen_on_the_imitated_workloads_ports() {
+    /// The harness pods and the stub pods of peers that a run creates for the bundled matrix.
+    fn planned(names: &Names) -> (Vec<Party>, Vec<StubPod>) {
         let contract = crate::systems::load("cordum").unwrap().contract;
         let deployment = contract.for_overlay(None).unwrap();
         let network = contract.network.as_ref().unwrap();
-        let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
+        let plan = Plan::new(deployment, network, &[], &Additions::default());
+        (for_plan(deployment, &plan, names), peers(network, &plan, names))
+    }
+
+    #[test]
+    fn look_alikes_listen_on_the_imitated_workloads_ports() {
         let names = Names::for_run("20260101-000000-4f78");
-        let parties = for_plan(deployment, &plan, &names);
-        let peers = peers(network, &plan, &names);
+        let (parties, peers) = planned(&names);
         let redis = parties.iter().find(|party| party.name == "like-cordum-redis").unwrap();
         assert_eq!(redis.namespace, "gauntlet-4f78-network-matrix");
         assert_eq!(redis.listen, [6379, 16379, 9121]);
@@ -319,15 +313,10 @@ mod tests {
     }
     #[test]
     fn two_runs_on_one_cluster_have_nothing_of_the_same_name() {
-        let contract = crate::systems::load("cordum").unwrap().contract;
-        let deployment = contract.for_overlay(None).unwrap();
-        let network = contract.network.as_ref().unwrap();
-        let plan = Plan::new(deployment, network, &[], &plan::Additions::default());
         let placed = |run: &str| -> BTreeSet<(String, String)> {
-            let names = Names::for_run(run);
-            let own = for_plan(deployment, &plan, &names).into_iter().map(|party| (party.namespace, party.name));
-            let stubs = peers(network, &plan, &names).into_iter().map(|stub| (stub.namespace, stub.name));
-            own.chain(stubs).collect()
+            let (parties, peers) = planned(&Names::for_run(run));
+            let own = parties.into_iter().map(|party| (party.namespace, party.name));
+            own.chain(peers.into_iter().map(|stub| (stub.namespace, stub.name))).collect()
         };
         assert!(placed("20260101-000000-4f78").is_disjoint(&placed("20260101-000000-a3b1")));
     }

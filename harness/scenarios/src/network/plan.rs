@@ -1,9 +1,8 @@
 //! Plans the network matrix: every source, every destination with its ports, and what the contract expects of each cell
 //! (one source, destination and port). The expectations depend on neither a cluster nor the policies under test.
 
-use gauntlet_manifests::selector::Labels;
 use gauntlet_model::contract::OverlayContract;
-use gauntlet_model::contract::network::{Expected, Flow, Network, Peer, Protocol};
+use gauntlet_model::contract::network::{Expected, Flow, Network, Protocol};
 use gauntlet_model::contract::workload::WorkloadEntry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -328,16 +327,6 @@ fn destinations(
     all
 }
 
-/// A peer of the contract by its name.
-pub fn peer<'a>(network: &'a Network, name: &str) -> Option<&'a Peer> {
-    network.peers.iter().find(|peer| peer.name.value == name)
-}
-
-/// The labels that a look-alike of this workload has.
-pub fn labels_of(deployment: OverlayContract<'_>, workload: &str) -> Labels {
-    deployment.workload(workload).map(|workload| workload.labels.clone()).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -351,13 +340,12 @@ mod tests {
     }
 
     fn plan() -> Plan {
-        let contract = crate::systems::load("cordum").unwrap().contract;
-        Plan::new(
-            contract.for_overlay(None).unwrap(),
-            contract.network.as_ref().unwrap(),
-            &beyond(),
-            &Additions::default(),
-        )
+        plan_of(&crate::systems::load("cordum").unwrap().contract)
+    }
+
+    fn plan_of(contract: &gauntlet_model::Contract) -> Plan {
+        let network = contract.network.as_ref().unwrap();
+        Plan::new(contract.for_overlay(None).unwrap(), network, &beyond(), &Additions::default())
     }
 
     fn expected(plan: &Plan, from: &str, to: &str, port: u16) -> String {
@@ -373,12 +361,7 @@ mod tests {
     fn private_hosts_are_probed_only_where_the_contract_excludes_them() {
         assert_eq!(expected(&plan(), "cordum-api-gateway", "private-10", 80), "no such cell");
         let contract = crate::systems::load("nexus").unwrap().contract;
-        let plan = Plan::new(
-            contract.for_overlay(None).unwrap(),
-            contract.network.as_ref().unwrap(),
-            &beyond(),
-            &Additions::default(),
-        );
+        let plan = plan_of(&contract);
         assert_eq!(["outside", "private-10"].map(|to| expected(&plan, "nexus-runtime", to, 80)), ["allowed", "denied"]);
     }
 
@@ -435,12 +418,7 @@ mod tests {
         network.peers[0].namespace = "cordum".to_owned();
         network.peers[0].labels.clear();
         let peer_name = network.peers[0].name.value.clone();
-        let plan = Plan::new(
-            contract.for_overlay(None).unwrap(),
-            contract.network.as_ref().unwrap(),
-            &beyond(),
-            &Additions::default(),
-        );
+        let plan = plan_of(&contract);
         let stranger = plan.sources.iter().find(|source| source.name == "an unlabelled pod in cordum").unwrap();
         assert_eq!(stranger.known_as, Some(peer_name));
     }

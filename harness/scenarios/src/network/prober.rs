@@ -8,20 +8,26 @@ use k8s_openapi::api::core::v1::Pod;
 /// A pod that takes part in the matrix, and its identity for policies.
 #[derive(Debug, Clone)]
 pub struct Member {
-    pub who: ProbeIdentity,
-    pub namespace: String,
-    pub pod: String,
-    /// The container that has the agent.
-    pub container: String,
+    pub source: ProbeSource,
     pub address: String,
     pub node: String,
     pub subject: Subject,
     /// Whether probes say nothing about the pod's policies. See [`is_opaque`].
     pub is_opaque: bool,
-    pub role: Role,
 }
 
 impl Member {
+    /// The member that a source becomes in this pod; `None` if the pod has no address.
+    pub fn from_pod(source: ProbeSource, pod: &Pod) -> Option<Self> {
+        Some(Self {
+            source,
+            address: pod.status.as_ref()?.pod_ip.clone()?,
+            node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
+            subject: Subject::from_pod(pod),
+            is_opaque: is_opaque(pod),
+        })
+    }
+
     /// The member as one end of a connection.
     pub fn end(&self) -> End {
         End { pod: Some(self.subject.clone()), address: self.address.parse().ok() }
@@ -30,7 +36,7 @@ impl Member {
 
 /// Whether probes say nothing about a pod's NetworkPolicies. That is the case if the pod uses `hostNetwork`, or if it
 /// has a service mesh proxy, which accepts all connections.
-pub fn is_opaque(pod: &Pod) -> bool {
+fn is_opaque(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
     spec.host_network == Some(true)
@@ -53,6 +59,7 @@ pub struct ProbeSource {
     pub who: ProbeIdentity,
     pub namespace: String,
     pub pod: String,
+    /// The container that has the agent.
     pub container: String,
     pub role: Role,
 }

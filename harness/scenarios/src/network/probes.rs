@@ -142,13 +142,12 @@ impl MatrixProbePlan<'_> {
     /// destination is a Service that does not expose this port.
     pub fn not_probed(&self, cell: &Planned) -> Option<NotProbed> {
         let resolved = &self.resolved[cell.destination];
-        let offers = |way: &targets::Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&cell.port));
         let has_prober = self.members.probers(&self.plan.sources[cell.source].who).next().is_some();
-        let ways: Vec<&targets::Way> = resolved.ways.iter().filter(|way| offers(way)).collect();
-        if !resolved.ways.is_empty() && ways.is_empty() {
+        let is_offered = resolved.ways.iter().any(|way| way.offers(cell.port));
+        if !resolved.ways.is_empty() && !is_offered {
             return Some(NotProbed::PortNotOffered);
         }
-        let is_itself = has_prober && !ways.is_empty() && self.probes(cell).is_empty();
+        let is_itself = has_prober && is_offered && self.probes(cell).is_empty();
         is_itself.then_some(NotProbed::SourceIsDestination)
     }
 }

@@ -1,7 +1,7 @@
 //! Runs a *sweep*, which is one round of probes. Each source pod probes all of its targets in one command, and all
 //! source pods run concurrently.
 
-use super::prober::Member;
+use super::prober::{Member, ProbeSource};
 use futures::future::join_all;
 use gauntlet_cluster::Access;
 use gauntlet_cluster::exec::ContainerRef;
@@ -30,12 +30,10 @@ impl Sweep {
 /// Runs all requested probes, each on a new connection.
 pub async fn run(access: &Access, members: &[Member], requests: &ProbeRequests, timeout: Duration) -> Sweep {
     let probe_runs = requests.iter().filter(|(_, targets)| !targets.is_empty()).filter_map(|(prober, targets)| {
-        let member = members.get(*prober)?;
+        let ProbeSource { namespace, pod, container, .. } = &members.get(*prober)?.source;
         let targets: Vec<Target> = targets.iter().cloned().collect();
         Some(async move {
-            let container =
-                ContainerRef { namespace: &member.namespace, pod: &member.pod, container: &member.container };
-            let answers = probe::probe(access, container, &targets, timeout).await;
+            let answers = probe::probe(access, ContainerRef { namespace, pod, container }, &targets, timeout).await;
             (*prober, targets, answers)
         })
     });

@@ -28,6 +28,12 @@ pub struct Way {
     pub ports: Option<BTreeMap<u16, u16>>,
 }
 
+impl Way {
+    pub fn offers(&self, port: u16) -> bool {
+        self.ports.as_ref().is_none_or(|ports| ports.contains_key(&port))
+    }
+}
+
 /// A destination resolved in the cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Resolved {
@@ -162,9 +168,8 @@ pub fn ways_from<'a>(resolved: &'a Resolved, prober: usize, member: &Member, por
     if resolved.behind.contains(&prober) {
         return vec![];
     }
-    let offers_port = |way: &&Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&port));
     let leads_elsewhere = |way: &&Way| way.pod != Some(prober) && way.node.as_ref() != Some(&member.node);
-    let all = resolved.ways.iter().filter(offers_port).filter(leads_elsewhere);
+    let all = resolved.ways.iter().filter(|way| way.offers(port)).filter(leads_elsewhere);
     let is_node = resolved.ways.iter().any(|way| way.node.is_some());
     all.take(if is_node { 1 } else { usize::MAX }).collect()
 }
