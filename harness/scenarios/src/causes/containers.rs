@@ -1,7 +1,7 @@
 //! Why containers do not start or keep running: a missing object, their memory limit, a file that they cannot write, or
 //! a probe.
 
-use super::fields::{container_field, mount_of, outlasts_pod, with_value};
+use super::fields::{container_field, mount_of, outlasts_pod, references_to};
 use super::suspects::FailedCheck;
 use gauntlet_checks::startup::symptoms::final_error;
 use gauntlet_checks::startup::{NotStarted, StartupCause};
@@ -62,12 +62,7 @@ pub(super) fn missing_object(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         Some(StartupCause::Image { image, .. }) => image,
         _ => return vec![],
     };
-    failed_check
-        .workloads
-        .iter()
-        .filter_map(|workload| with_value(workload.manifest, &|value| value == name))
-        .map(Cause::at)
-        .collect()
+    references_to(&failed_check.workloads, &name)
 }
 
 pub(super) fn out_of_memory(failed_check: &FailedCheck<'_>) -> Vec<Cause> {

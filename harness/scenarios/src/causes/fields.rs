@@ -3,6 +3,7 @@
 use gauntlet_manifests::field::Field;
 use gauntlet_manifests::workload::Workload;
 use gauntlet_manifests::{Manifest, list};
+use gauntlet_recording::cause::Cause;
 use serde_json::Value;
 
 /// Finds the first field whose value, as text, satisfies `accepts`. Does not search `metadata`, `kind` or labels.
@@ -12,6 +13,12 @@ pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) ->
     // Drop the path to the pod's spec, which tells the reader nothing.
     let path = path.rsplit_once("template.spec.").map_or(path.as_str(), |(_, inside)| inside);
     Some(Field::new(manifest, path).with_value(value))
+}
+
+/// For each of the workloads that has a field with exactly this value, a cause at that field.
+pub(super) fn references_to(workloads: &[Workload<'_>], name: &str) -> Vec<Cause> {
+    let fields = workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name));
+    fields.map(Cause::at).collect()
 }
 
 fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> Option<(String, &'a Value)> {

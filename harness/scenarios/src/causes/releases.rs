@@ -1,6 +1,6 @@
 //! Locates the fields that made an upgrade fail. The upgrade's findings already name the cause.
 
-use super::fields::{spec_field, with_value};
+use super::fields::{references_to, spec_field};
 use super::lint_findings::named_path;
 use super::suspects::FailedCheck;
 use gauntlet_checks::releases::StaleSettings;
@@ -32,12 +32,7 @@ pub(super) fn stale(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
     let Some((_, name)) = object.and_then(|object| object.split_once(' ')) else { return vec![] };
-    failed_check
-        .workloads
-        .iter()
-        .filter_map(|workload| with_value(workload.manifest, &|value| value == name))
-        .map(Cause::at)
-        .collect()
+    references_to(&failed_check.workloads, name)
 }
 
 /// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.

@@ -105,7 +105,7 @@ impl Scenario for Ready {
         let promises = listening.map(|workload| &workload.promise);
         let promises = promises.chain(deployment.endpoints().map(|endpoint| &endpoint.promise)).flatten();
         let promises = promises.chain(deployment.default_resources().map(|defaults| defaults.promise));
-        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(promises).judges(deployment.promises_of(&[
+        Ok(vec![Plan::inspection(run).judges(promises).judges(deployment.promises_of(&[
             built_in_check::ACCEPTED,
             built_in_check::REFERS,
             built_in_check::STARTS,
@@ -128,81 +128,79 @@ impl Scenario for Ready {
     }
 }
 
-impl Ready {
-    async fn run(&self, planned: &InspectionContext) -> Result<(), Error> {
-        let mut listed = planned.overlay_contract().contract.clone();
-        listed.stores.retain(|store| !store.is_inferred());
-        let ctx = &planned.with_contract(listed);
-        ctx.without_fault();
-        ctx.phase(Phase::Observe);
-        // Check LimitRanges first, since the clients' pods may use up a quota.
-        limits::check(ctx).await?;
-        record_dependents(ctx);
-        record_unserved_resources(ctx);
-        if ctx.workloads.is_empty() {
-            let has_cron_jobs = ctx.deployed_objects().iter().any(|object| object["kind"] == "CronJob");
-            if !has_cron_jobs {
-                return Err(Error::input("the overlay has no object that runs pods"));
-            }
-            self.check_cron_jobs(ctx).await;
-            return Ok(());
+async fn run(planned: &InspectionContext) -> Result<(), Error> {
+    let mut listed = planned.overlay_contract().contract.clone();
+    listed.stores.retain(|store| !store.is_inferred());
+    let ctx = &planned.with_contract(listed);
+    ctx.without_fault();
+    ctx.phase(Phase::Observe);
+    // Check LimitRanges first, since the clients' pods may use up a quota.
+    limits::check(ctx).await?;
+    record_dependents(ctx);
+    record_unserved_resources(ctx);
+    if ctx.workloads.is_empty() {
+        let has_cron_jobs = ctx.deployed_objects().iter().any(|object| object["kind"] == "CronJob");
+        if !has_cron_jobs {
+            return Err(Error::input("the overlay has no object that runs pods"));
         }
-        let mut watched: Vec<Watched<'_>> = ctx.workloads.iter().map(Watched::new).collect();
-        let from = ready::now();
-        let age = if ctx.is_smoke_test { SMOKE_TEST_CONTAINER_AGE } else { MIN_CONTAINER_AGE };
-        let watched_for = watch_time(&ctx.workloads, &ctx.view().snapshot(), from, age);
-        let mut changes = ctx.view().changes();
-        let until = Instant::now() + watched_for;
-        let watch = async {
-            loop {
-                changes.mark_unchanged();
-                let snapshot = ctx.view().snapshot();
-                watched.iter_mut().for_each(|workload| workload.observe(&snapshot));
-                // Once a workload has failed, the verdict is certain and the watch can end.
-                let has_failed = ctx.workloads.iter().any(|workload| workload.has_failed(&snapshot));
-                if has_failed || timeout_at(until, changes.changed()).await.is_err() {
-                    return has_failed;
-                }
-            }
-        };
-        let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
-        let further_ports = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
-        let promised = ports::promised(ctx.overlay_contract(), &ctx.view().snapshot());
-        let probing = ctx
-            .with_endpoints(ctx.endpoints.iter().cloned().chain(further_ports).chain(pods).chain(promised).collect());
-        let (probed, replication, is_cut_short) =
-            tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
-        let mut failed = failed_liveness(ctx, from).await?;
-        if !is_cut_short && !failed.is_empty() {
-            failed = failing_liveness(ctx, failed).await?;
+        check_cron_jobs(ctx).await;
+        return Ok(());
+    }
+    let mut watched: Vec<Watched<'_>> = ctx.workloads.iter().map(Watched::new).collect();
+    let from = ready::now();
+    let age = if ctx.is_smoke_test { SMOKE_TEST_CONTAINER_AGE } else { MIN_CONTAINER_AGE };
+    let watched_for = watch_time(&ctx.workloads, &ctx.view().snapshot(), from, age);
+    let mut changes = ctx.view().changes();
+    let until = Instant::now() + watched_for;
+    let watch = async {
+        loop {
+            changes.mark_unchanged();
             let snapshot = ctx.view().snapshot();
             watched.iter_mut().for_each(|workload| workload.observe(&snapshot));
-        }
-        ctx.phase(Phase::Judge);
-        self.check_cron_jobs(ctx).await;
-        check_running_jobs(ctx).await;
-        record_undeclared_probes(ctx);
-        check_admission(ctx);
-        calls::check(ctx).await;
-        for workload in watched {
-            let watched = workload.workload;
-            let pods = workload.disturbed(&failed);
-            let Some(result) = workload.result(ctx, &failed) else { continue };
-            // A watch that was cut short cannot make a check pass.
-            if !is_cut_short || result.outcome != Outcome::Passed {
-                let has_failed_probe = failed.keys().any(|(_, pod)| pods.contains(pod));
-                let result = explain_crash(ctx, watched, result, has_failed_probe).await;
-                ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
+            // Once a workload has failed, the verdict is certain and the watch can end.
+            let has_failed = ctx.workloads.iter().any(|workload| workload.has_failed(&snapshot));
+            if has_failed || timeout_at(until, changes.changed()).await.is_err() {
+                return has_failed;
             }
         }
-        if !is_cut_short {
-            empty_services::check(ctx);
-            confirm_start(ctx);
-            ctx.confirm_unremarkable();
-        }
-        // The pod results count even if no client could send requests.
-        probed.and(replication.map(drop))
+    };
+    let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
+    let further_ports = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
+    let promised = ports::promised(ctx.overlay_contract(), &ctx.view().snapshot());
+    let probing =
+        ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further_ports).chain(pods).chain(promised).collect());
+    let (probed, replication, is_cut_short) =
+        tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
+    let mut failed = failed_liveness(ctx, from).await?;
+    if !is_cut_short && !failed.is_empty() {
+        failed = failing_liveness(ctx, failed).await?;
+        let snapshot = ctx.view().snapshot();
+        watched.iter_mut().for_each(|workload| workload.observe(&snapshot));
     }
+    ctx.phase(Phase::Judge);
+    check_cron_jobs(ctx).await;
+    check_running_jobs(ctx).await;
+    record_undeclared_probes(ctx);
+    check_admission(ctx);
+    calls::check(ctx).await;
+    for workload in watched {
+        let watched = workload.workload;
+        let pods = workload.disturbed(&failed);
+        let Some(result) = workload.result(ctx, &failed) else { continue };
+        // A watch that was cut short cannot make a check pass.
+        if !is_cut_short || result.outcome != Outcome::Passed {
+            let has_failed_probe = failed.keys().any(|(_, pod)| pods.contains(pod));
+            let result = explain_crash(ctx, watched, result, has_failed_probe).await;
+            ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
+        }
+    }
+    if !is_cut_short {
+        empty_services::check(ctx);
+        confirm_start(ctx);
+        ctx.confirm_unremarkable();
+    }
+    // The pod results count even if no client could send requests.
+    probed.and(replication)
 }
 
 /// Checks that the members of each store (a database or message broker) are connected, and that the store's proxies
@@ -251,19 +249,20 @@ fn confirm_start(ctx: &InspectionContext) {
     }
 }
 
+fn start_check(ctx: &InspectionContext) -> Check {
+    ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault)
+}
+
 /// Records a result for each custom resource that is unfinished, or for which nothing was created. The result is
 /// inconclusive, since a part of the deployment has not run. If nothing was created but an operator has written the
 /// resource's status, the check is skipped instead.
 fn record_unserved_resources(ctx: &InspectionContext) {
+    let check = |resource: &String| start_check(ctx).about(Subject::object(resource));
     for resource in ctx.unfinished_resources() {
-        let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
-        ctx.record(check.about(Subject::object(resource)).inconclusive(NotDone { resource: resource.clone() }));
+        ctx.record(check(resource).inconclusive(NotDone { resource: resource.clone() }));
     }
     for UnservedResource { resource, has_status } in ctx.unserved_resources() {
-        let check = ctx
-            .check(WORKLOAD_STARTS, built_in_check::STARTS.id)
-            .when(Situation::NoFault)
-            .about(Subject::object(resource));
+        let check = check(resource);
         let why = Finding::from(NothingCreated { resource: resource.clone(), has_status: *has_status });
         ctx.record(if *has_status { check.skipped(why) } else { check.inconclusive(why) });
     }
@@ -272,9 +271,8 @@ fn record_unserved_resources(ctx: &InspectionContext) {
 /// Marks the start of each workload that depends on an absent operator as inconclusive. Such a workload may become
 /// ready without the objects that the operator would create for it.
 fn record_dependents(ctx: &InspectionContext) {
-    let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for (workload, reason) in ctx.dependents() {
-        ctx.record(check.clone().about(Subject::workload(workload.name)).inconclusive(reason));
+        ctx.record(start_check(ctx).about(Subject::workload(workload.name)).inconclusive(reason));
     }
 }
 
@@ -284,11 +282,10 @@ fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
-    let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for workload in workloads {
         // Give each workload the same finding, with all ports, so that reports show the reason only once.
         let why = Finding::from(UndeclaredPorts { ports: ports.clone() });
-        ctx.record(check.clone().about(Subject::workload(workload)).skipped(why));
+        ctx.record(start_check(ctx).about(Subject::workload(workload)).skipped(why));
     }
 }
 
@@ -429,33 +426,31 @@ fn pod_endpoints(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
     snapshot.pods.iter().filter(|pod| is_ready(pod)).filter(is_member).filter_map(endpoint).collect()
 }
 
-impl Ready {
-    /// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
-    async fn check_cron_jobs(&self, ctx: &InspectionContext) {
-        let job_template = |object: &Value| {
-            let template = Place::CronJob.template(object)["spec"].clone();
-            let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
-            let name = object["metadata"]["name"].as_str()?.to_owned();
-            Some((namespace, name, serde_json::from_value::<PodSpec>(template).ok()?))
-        };
-        let cron_jobs = ctx.deployed_objects().iter().filter(|object| object["kind"] == "CronJob");
-        let cron_jobs: Vec<(String, String, PodSpec)> = cron_jobs.filter_map(job_template).collect();
-        let namespaces: BTreeSet<String> = cron_jobs.iter().map(|(namespace, ..)| namespace.clone()).collect();
-        let existing = Existing::read(ctx.access(), &namespaces).await;
-        for (namespace, name, spec) in cron_jobs {
-            let missing = existing.missing(&namespace, &spec);
-            let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::REFERS.id).when(Situation::NoFault);
-            if missing.is_empty() {
-                // If a kind could not be listed, its objects are unknown.
-                if existing.is_complete() {
-                    ctx.record(check.about(Subject::workload(name)).passed(AsExpected));
-                }
-                continue;
+/// Checks that the objects that CronJobs refer to exist, since their pods may not start during the run.
+async fn check_cron_jobs(ctx: &InspectionContext) {
+    let job_template = |object: &Value| {
+        let template = Place::CronJob.template(object)["spec"].clone();
+        let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default").to_owned();
+        let name = object["metadata"]["name"].as_str()?.to_owned();
+        Some((namespace, name, serde_json::from_value::<PodSpec>(template).ok()?))
+    };
+    let cron_jobs = ctx.deployed_objects().iter().filter(|object| object["kind"] == "CronJob");
+    let cron_jobs: Vec<(String, String, PodSpec)> = cron_jobs.filter_map(job_template).collect();
+    let namespaces: BTreeSet<String> = cron_jobs.iter().map(|(namespace, ..)| namespace.clone()).collect();
+    let existing = Existing::read(ctx.access(), &namespaces).await;
+    for (namespace, name, spec) in cron_jobs {
+        let missing = existing.missing(&namespace, &spec);
+        let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::REFERS.id).when(Situation::NoFault);
+        if missing.is_empty() {
+            // If a kind could not be listed, its objects are unknown.
+            if existing.is_complete() {
+                ctx.record(check.about(Subject::workload(name)).passed(AsExpected));
             }
-            let finding = Finding::from(MissingObjects { objects: missing });
-            let findings = BTreeMap::from([(format!("CronJob {name}"), vec![finding])]);
-            ctx.record(check.about(Subject::workload(name)).failed(InManifests { findings }));
+            continue;
         }
+        let finding = Finding::from(MissingObjects { objects: missing });
+        let findings = BTreeMap::from([(format!("CronJob {name}"), vec![finding])]);
+        ctx.record(check.about(Subject::workload(name)).failed(InManifests { findings }));
     }
 }
 

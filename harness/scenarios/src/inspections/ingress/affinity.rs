@@ -5,7 +5,7 @@
 //! "Session Affinity" and "Service Upstream".
 
 use super::table::{Annotations, Route, boolean, means_no, service_of};
-use gauntlet_cluster::ready::is_ready;
+use gauntlet_cluster::ready::{is_ready, port_of};
 use gauntlet_findings::{Finding, Outcome, findings};
 use gauntlet_manifests::{Manifest, Manifests, list, target_port};
 use k8s_openapi::api::core::v1::Pod;
@@ -76,18 +76,7 @@ fn pod_addresses(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) ->
 
 fn address(pod: &Pod, target: &Value) -> Option<String> {
     let ip: IpAddr = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;
-    let spec = pod.spec.as_ref()?;
-    let mut ports = spec
-        .containers
-        .iter()
-        .chain(spec.init_containers.iter().flatten())
-        .flat_map(|container| &container.ports)
-        .flatten();
-    let port = match target.as_str() {
-        Some(name) => u16::try_from(ports.find(|port| port.name.as_deref() == Some(name))?.container_port).ok()?,
-        None => u16::try_from(target.as_u64()?).ok()?,
-    };
-    Some(SocketAddr::new(ip, port).to_string())
+    Some(SocketAddr::new(ip, u16::try_from(port_of(pod, target)?).ok()?).to_string())
 }
 
 fn cookie(route: &Route) -> &str {

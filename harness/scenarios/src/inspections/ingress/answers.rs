@@ -3,8 +3,10 @@
 use super::proxy::{Proxy, Response};
 use super::table::Route;
 use gauntlet_engine::DeploymentContext;
+use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_manifests::undeclared::UndeclaredPorts;
+use gauntlet_recording::{Check, CheckResult};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,12 +42,17 @@ pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route
     silent
 }
 
-/// Returns a finding if a route leads to a port that no container declares. Gauntlet's stub answers on such a port, but
-/// the real program may not, so the answer proves nothing.
-pub fn undeclared(ctx: &DeploymentContext, routes: &[&Route]) -> Option<Finding> {
+/// Fails the check if a route is silent. Skips it if a route leads to a port that no container declares: Gauntlet's
+/// stub answers on such a port, but the real program may not, so the answer proves nothing.
+pub fn judge(ctx: &DeploymentContext, check: &Check, routes: &[&Route], silent: SilentRoutes) -> CheckResult {
+    if !silent.mistakes.is_empty() || !silent.last_seen.is_empty() {
+        return check.failed(silent);
+    }
     let mut addresses = routes.iter().filter_map(|route| route.backend.as_ref().ok());
-    let port = addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to)))?;
-    Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
+    match addresses.find_map(|to| ctx.undeclared_ports().iter().find(|port| port.is_behind_address(to))) {
+        Some(port) => check.skipped(UndeclaredPorts { ports: vec![port.clone()] }),
+        None => check.passed(AsExpected),
+    }
 }
 
 /// Explains a status that nginx itself returned.

@@ -18,12 +18,12 @@ use std::collections::BTreeSet;
 
 findings! {
     pub CertificateInSecret { secret: String, problem: CertificateProblem } = "certificate-in-secret"
-        => format!("the Secret {secret} {}", described(problem));
+        => format!("the Secret {secret} {problem}");
     DefaultCertificate = "default-certificate"
         => "clients get the controller's default certificate: the Ingress names no Secret with a certificate for this \
             host and its key";
     ServedCertificate { problem: CertificateProblem } = "served-certificate"
-        => format!("the server {}", described(problem));
+        => format!("the server {problem}");
 }
 
 /// A host in the rules of an Ingress.
@@ -192,54 +192,26 @@ fn key_problem(certificate: CertificateDer<'static>, key: &[u8]) -> Option<Certi
     }
 }
 
-/// Why a TLS Secret is invalid for a host.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+/// Why a TLS Secret is invalid for a host. A `message` is the error of the parser or the verifier.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum CertificateProblem {
+    #[error("has no tls.crt")]
     NoCertificate,
+    #[error("has no tls.key")]
     NoPrivateKey,
-    /// `tls.crt` holds no PEM certificate. `message` is the parser's error.
-    UnreadableCertificate {
-        message: String,
-    },
-    /// `tls.key` holds no PEM private key. `message` is the parser's error.
-    UnreadablePrivateKey {
-        message: String,
-    },
-    /// The certificate does not match the host. `message` is the verifier's error.
-    OtherHost {
-        message: String,
-    },
-    Expired {
-        days_ago: u64,
-    },
-    NotYetValid {
-        days_left: u64,
-    },
-    /// The private key belongs to another certificate.
+    #[error("has no PEM certificate in tls.crt: {message}")]
+    UnreadableCertificate { message: String },
+    #[error("has no PEM private key in tls.key: {message}")]
+    UnreadablePrivateKey { message: String },
+    #[error("has a certificate that does not match the host: {message}")]
+    OtherHost { message: String },
+    #[error("has a certificate that expired {days_ago} days ago")]
+    Expired { days_ago: u64 },
+    #[error("has a certificate that is not valid for another {days_left} days")]
+    NotYetValid { days_left: u64 },
+    #[error("has a tls.key that does not match its tls.crt")]
     OtherPrivateKey,
-}
-
-/// Describes the problem of a TLS Secret.
-fn described(problem: &CertificateProblem) -> String {
-    match problem {
-        CertificateProblem::NoCertificate => "has no tls.crt".to_owned(),
-        CertificateProblem::NoPrivateKey => "has no tls.key".to_owned(),
-        CertificateProblem::UnreadableCertificate { message } => {
-            format!("has no PEM certificate in tls.crt: {message}")
-        }
-        CertificateProblem::UnreadablePrivateKey { message } => {
-            format!("has no PEM private key in tls.key: {message}")
-        }
-        CertificateProblem::OtherHost { message } => {
-            format!("has a certificate that does not match the host: {message}")
-        }
-        CertificateProblem::Expired { days_ago } => format!("has a certificate that expired {days_ago} days ago"),
-        CertificateProblem::NotYetValid { days_left } => {
-            format!("has a certificate that is not valid for another {days_left} days")
-        }
-        CertificateProblem::OtherPrivateKey => "has a tls.key that does not match its tls.crt".to_owned(),
-    }
 }
 
 #[cfg(test)]

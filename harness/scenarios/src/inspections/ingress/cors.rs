@@ -141,11 +141,8 @@ pub fn mistake(wanted: &Annotations, preflight: &Preflight, answer: &Response) -
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::inspections::ingress::table::tests::annotations;
     use serde_json::json;
-
-    fn annotations(pairs: &[(&str, &str)]) -> Annotations {
-        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
-    }
 
     #[test]
     fn the_controller_allows_all_where_it_does_not_understand_the_origins() {

@@ -19,7 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 findings! {
-    TimeoutsConfigured { reason: NoSilence } = "timeouts-configured" => timeouts_configured(*reason);
+    TimeoutsConfigured { reason: NoSilence } = "timeouts-configured"
+        => format!("checked only in the nginx configuration; no idle connection was tested, since {reason}");
     ConnectionEnded { url: String, message: String } = "connection-ended"
         => format!("{url}: {message}, before any timeout of nginx had expired");
 }
@@ -67,17 +68,13 @@ impl Promises<'_> {
         }
         let check = self.check(HTTPS_REDIRECT, &redirect::ANNOTATIONS);
         let mut mistakes = BTreeMap::new();
-        for url in self.urls() {
+        for url in self.routes.iter().map(|route| route.url()).collect::<BTreeSet<String>>() {
             match self.proxy.request_plain_http(&url).await {
                 Ok(answer) => mistakes.extend(redirect::mistake(&answer).map(|mistake| (url, vec![mistake]))),
                 Err(message) => return Some(check.inconclusive(RequestFailed { url, message })),
             }
         }
         Some(as_set(&check, mistakes))
-    }
-
-    fn urls(&self) -> BTreeSet<String> {
-        self.routes.iter().map(|route| route.url()).collect()
     }
 
     /// Sends requests as new clients until two pods have answered, then repeatedly as one returning client.
@@ -88,13 +85,10 @@ impl Promises<'_> {
         if let Some(mistake) = self.routes.iter().find_map(|route| affinity::without_effect(route)) {
             return Some(check.failed(IngressMistake { mistake }));
         }
-        let too_few = match route.pods.len() {
-            0 => Some(Finding::from(NoReadyPod)),
-            1 => Some(Finding::from(OneReadyPod)),
-            _ => None,
-        };
-        if let Some(reason) = too_few {
-            return Some(check.skipped(reason));
+        match route.pods.len() {
+            0 => return Some(check.skipped(NoReadyPod)),
+            1 => return Some(check.skipped(OneReadyPod)),
+            _ => {}
         }
         Some(match self.visit(&url).await {
             Ok(visits) => {
@@ -196,25 +190,17 @@ impl Promises<'_> {
 }
 
 /// Why nginx's timeout was not tested with an idle connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoSilence {
     /// Another check tests the timeout with a WebSocket that the contract promises.
+    #[error("a promised WebSocket is tested separately")]
     WebsocketPromised,
     /// Other connections used up the available time.
+    #[error("there was no time left for it")]
     NoTimeLeft,
-    /// nginx waits for a minute at most.
+    #[error("no read timeout is longer than about a minute")]
     AtMostMinute,
+    #[error("no pod accepts a WebSocket there")]
     NoWebsocket,
-}
-
-/// Explains why timeouts were checked only in the nginx configuration, and not with an idle connection.
-fn timeouts_configured(reason: NoSilence) -> String {
-    let why = match reason {
-        NoSilence::WebsocketPromised => "a promised WebSocket is tested separately",
-        NoSilence::NoTimeLeft => "there was no time left for it",
-        NoSilence::AtMostMinute => "no read timeout is longer than about a minute",
-        NoSilence::NoWebsocket => "no pod accepts a WebSocket there",
-    };
-    format!("checked only in the nginx configuration; no idle connection was tested, since {why}")
 }

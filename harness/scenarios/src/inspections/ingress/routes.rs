@@ -3,7 +3,7 @@
 //! answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
 //! configured.
 
-use super::answers::{OtherStatus, SilentRoutes, silent, undeclared};
+use super::answers::{self, OtherStatus, SilentRoutes, silent};
 use super::kinds::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
 use super::nginx::configuration;
 use super::promises::NoSilence;
@@ -16,11 +16,11 @@ use crate::clients::probe_endpoints;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_findings::duration::HumanDuration;
-use gauntlet_findings::finding::{AsExpected, RequestFailed};
+use gauntlet_findings::finding::RequestFailed;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::Situation;
-use gauntlet_model::contract::OverlayContract;
+use gauntlet_model::contract::{OverlayContract, policy};
 use gauntlet_recording::event::Phase;
 use gauntlet_recording::{Check, CheckKind, Info, Subject};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,90 +67,82 @@ impl Scenario for IngressRoutes {
         let promises =
             deployment.ingresses().flat_map(|entry| &entry.promise).chain(traefik_entries.map(|entry| &entry.promise));
         Ok(vec![
-            Plan::inspection(|ctx| self.run(ctx))
+            Plan::inspection(run)
                 .judges(promises)
                 .judges(deployment.promises_of(&[built_in_check::INGRESS_ROUTES, built_in_check::INGRESS_SETTINGS])),
         ])
     }
 }
 
-impl IngressRoutes {
-    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
-        let has_results = traefik::judge(ctx).await?;
-        let (external, mut routes): (Vec<Route>, Vec<Route>) =
-            routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
-        record_absent(ctx, &[external.as_slice(), &routes].concat());
-        if !has_results
-            && external.is_empty()
-            && routes.is_empty()
-            && ctx.overlay_contract().expects(&built_in_check::INGRESS_ROUTES)
-        {
-            ctx.record_absent(ctx.check(ROUTES_ANSWER, built_in_check::INGRESS_ROUTES.id), NoIngressToService);
+async fn run(ctx: &InspectionContext) -> Result<(), Error> {
+    let has_results = traefik::judge(ctx).await?;
+    let (external, mut routes): (Vec<Route>, Vec<Route>) =
+        routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
+    record_absent(ctx, &[external.as_slice(), &routes].concat());
+    if !has_results
+        && external.is_empty()
+        && routes.is_empty()
+        && ctx.overlay_contract().expects(&built_in_check::INGRESS_ROUTES)
+    {
+        ctx.record_absent(ctx.check(ROUTES_ANSWER, built_in_check::INGRESS_ROUTES.id), NoIngressToService);
+    }
+    if !external.is_empty() {
+        let urls: Vec<String> = external.iter().map(Route::url).collect();
+        ctx.remark(RoutesLeadOutside { urls });
+    }
+    let has_results = through_own_controller(ctx, &mut routes).await? || has_results;
+    if routes.is_empty() {
+        if !has_results {
+            ctx.inapplicable(NoIngressToService);
         }
-        if !external.is_empty() {
-            let urls: Vec<String> = external.iter().map(Route::url).collect();
-            ctx.remark(RoutesLeadOutside { urls });
-        }
-        let has_results = through_own_controller(ctx, &mut routes).await? || has_results;
-        if routes.is_empty() {
-            if !has_results {
-                ctx.inapplicable(NoIngressToService);
+        return Ok(());
+    }
+    ctx.without_fault();
+    ctx.phase(Phase::Observe);
+    settings::certificates(ctx).await;
+    credentials::deny_without(ctx, &mut routes).await;
+    affinity::find_pods(&mut routes, ctx.deployed_objects(), &ctx.view().snapshot().pods);
+    let began = Instant::now();
+    let ingresses: BTreeSet<Owner<'_>> = routes.iter().map(Route::owner).collect();
+    let termination = Termination::load(ctx).await?;
+    let tls = termination.settings(ctx.deployed_objects());
+    let proxy = match Proxy::start(ctx, configuration(&routes, &tls), termination.keys()).await? {
+        Ok(proxy) => proxy,
+        Err(complaint) => {
+            for ingress in ingresses {
+                ctx.record(check(ctx, ingress, ROUTES_ANSWER).failed(Finding::quote(&complaint)));
             }
             return Ok(());
         }
-        ctx.without_fault();
-        ctx.phase(Phase::Observe);
-        settings::certificates(ctx).await;
-        credentials::deny_without(ctx, &mut routes).await;
-        affinity::find_pods(&mut routes, ctx.deployed_objects(), &ctx.view().snapshot().pods);
-        let began = Instant::now();
-        let ingresses: BTreeSet<Owner<'_>> = routes.iter().map(Route::owner).collect();
-        let termination = Termination::load(ctx).await?;
-        let tls = termination.settings(ctx.deployed_objects());
-        let proxy = match Proxy::start(ctx, configuration(&routes, &tls), termination.keys()).await? {
-            Ok(proxy) => proxy,
-            Err(complaint) => {
-                for ingress in ingresses {
-                    ctx.record(check(ctx, ingress, ROUTES_ANSWER).failed(Finding::quote(&complaint)));
-                }
-                return Ok(());
-            }
-        };
-        for ingress in ingresses {
-            let ingress_routes: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
-            let mistakes: BTreeMap<String, Finding> =
-                ingress_routes.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
-            let last_seen = silent(ctx, &proxy, &ingress_routes).await;
-            let is_silent = |url: &String| mistakes.contains_key(url) || last_seen.contains_key(url);
-            let answering = ingress_routes.iter().copied().filter(|route| !is_silent(&route.url()));
-            let answering: Vec<&Route> = answering.collect();
-            let check = check(ctx, ingress, ROUTES_ANSWER);
-            results::record(
-                ctx,
-                ingress,
-                match undeclared(ctx, &ingress_routes) {
-                    _ if !mistakes.is_empty() || !last_seen.is_empty() => {
-                        check.failed(SilentRoutes { mistakes, last_seen })
-                    }
-                    Some(why) => check.skipped(why),
-                    None => check.passed(AsExpected),
-                },
-            );
-            if let Some(result) = termination.judge(ctx, &proxy, ingress, &ingress_routes).await {
-                results::record(ctx, ingress, result);
-            }
-            let (has_websocket, ()) = tokio::join!(
-                stays_open(ctx, &proxy, ingress, &ingress_routes),
-                slow_responses(ctx, &proxy, ingress, &answering)
-            );
-            let why_not_idle = match has_websocket {
-                true => Some(NoSilence::WebsocketPromised),
-                false => (began.elapsed() > IDLE_TEST_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),
-            };
-            settings::annotations(ctx, &proxy, ingress, &answering, why_not_idle).await;
+    };
+    for ingress in ingresses {
+        let ingress_routes: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
+        let mistakes: BTreeMap<String, Finding> =
+            ingress_routes.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
+        let last_seen = silent(ctx, &proxy, &ingress_routes).await;
+        let is_silent = |url: &String| mistakes.contains_key(url) || last_seen.contains_key(url);
+        let answering = ingress_routes.iter().copied().filter(|route| !is_silent(&route.url()));
+        let answering: Vec<&Route> = answering.collect();
+        let check = check(ctx, ingress, ROUTES_ANSWER);
+        results::record(
+            ctx,
+            ingress,
+            answers::judge(ctx, &check, &ingress_routes, SilentRoutes { mistakes, last_seen }),
+        );
+        if let Some(result) = termination.judge(ctx, &proxy, ingress, &ingress_routes).await {
+            results::record(ctx, ingress, result);
         }
-        proxy.remove().await
+        let (has_websocket, ()) = tokio::join!(
+            stays_open(ctx, &proxy, ingress, &ingress_routes),
+            slow_responses(ctx, &proxy, ingress, &answering)
+        );
+        let why_not_idle = match has_websocket {
+            true => Some(NoSilence::WebsocketPromised),
+            false => (began.elapsed() > IDLE_TEST_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),
+        };
+        settings::annotations(ctx, &proxy, ingress, &answering, why_not_idle).await;
     }
+    proxy.remove().await
 }
 
 /// Requests the routes that the deployment's own controller serves, and removes them from `routes`. Returns whether
@@ -201,51 +193,45 @@ fn check(ctx: &InspectionContext, ingress: Owner<'_>, name: CheckKind) -> Check 
     check.when(Situation::NoFault).about(subject(ctx.deployed_objects(), "Ingress", ingress))
 }
 
+/// Those of `routes` whose entry in the contract satisfies `is_wanted`.
+fn promised_routes<'r>(
+    ctx: &InspectionContext,
+    ingress: Owner<'_>,
+    routes: &[&'r Route],
+    is_wanted: fn(&policy::Route) -> bool,
+) -> Vec<&'r Route> {
+    let entries = results::entries(ctx, ingress).into_iter().flat_map(|ingress| &ingress.routes);
+    let wanted = entries.filter(|entry| is_wanted(entry));
+    wanted.filter_map(|entry| routes.iter().copied().find(|route| route.path == entry.path)).collect()
+}
+
 /// Checks that idle WebSockets stay open on the contract's WebSocket routes. Returns whether there were any.
 async fn stays_open(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) -> bool {
-    let promised = results::entries(ctx, ingress).into_iter();
-    let mut is_tried = false;
-    let paths: Vec<&String> =
-        promised.flat_map(|ingress| &ingress.routes).filter(|route| route.websocket).map(|route| &route.path).collect();
-    for path in paths {
-        let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
-        is_tried = true;
+    let promised = promised_routes(ctx, ingress, routes, |route| route.websocket);
+    for route in &promised {
         let check = check(ctx, ingress, WEBSOCKET_STAYS);
-        let finding = match proxy.request(&route.url(), Some(IDLE)).await {
-            Ok(answer) if answer.status == 101 => {
-                results::record(ctx, ingress, check.passed(Finding::took(Duration::from_secs(IDLE), None)));
-                continue;
-            }
-            Ok(answer) => Finding::from(OtherStatus { url: route.url(), status: answer.status }),
-            Err(message) => Finding::from(RequestFailed { url: route.url(), message }),
+        let url = route.url();
+        let result = match proxy.request(&url, Some(IDLE)).await {
+            Ok(answer) if answer.status == 101 => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
+            Ok(answer) => check.failed(OtherStatus { url, status: answer.status }),
+            Err(message) => check.failed(RequestFailed { url, message }),
         };
-        results::record(ctx, ingress, check.failed(finding));
+        results::record(ctx, ingress, result);
     }
-    is_tried
+    !promised.is_empty()
 }
 
 /// Checks that nginx waits for a delayed response on the routes where the contract says that responses may be slow.
 async fn slow_responses(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'_>, routes: &[&Route]) {
-    let promised = results::entries(ctx, ingress).into_iter();
-    let paths: Vec<&String> = promised
-        .flat_map(|ingress| &ingress.routes)
-        .filter(|route| route.slow_responses)
-        .map(|route| &route.path)
-        .collect();
-    for path in paths {
-        let Some(route) = routes.iter().find(|route| route.path == *path) else { continue };
+    for route in promised_routes(ctx, ingress, routes, |route| route.slow_responses) {
         let check = check(ctx, ingress, SLOW_RESPONSE_ARRIVES);
         let url = route.url();
-        let answer = proxy.request_with_delay(&url, IDLE).await;
-        results::record(
-            ctx,
-            ingress,
-            match answer {
-                Ok(answer) if !answer.is_from_pod() => check.failed(OtherStatus { url, status: answer.status }),
-                Ok(answer) if answer.is_delayed => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
-                Ok(_) => check.skipped(ResponseNotDelayed { url }),
-                Err(message) => check.inconclusive(RequestFailed { url, message }),
-            },
-        );
+        let result = match proxy.request_with_delay(&url, IDLE).await {
+            Ok(answer) if !answer.is_from_pod() => check.failed(OtherStatus { url, status: answer.status }),
+            Ok(answer) if answer.is_delayed => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
+            Ok(_) => check.skipped(ResponseNotDelayed { url }),
+            Err(message) => check.inconclusive(RequestFailed { url, message }),
+        };
+        results::record(ctx, ingress, result);
     }
 }

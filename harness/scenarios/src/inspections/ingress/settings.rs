@@ -274,22 +274,20 @@ async fn mistakes(ctx: &ResultContext, host: &Host) -> Result<Vec<Finding>, Find
 mod tests {
     use super::*;
     use crate::inspections::ingress::certificates::CertificateProblem;
+    use crate::inspections::ingress::table::tests::annotations;
     use gauntlet_findings::Outcome;
 
     #[test]
     fn promised_annotations_override_differing_ones() {
-        let annotated = |pairs: &[(&str, &str)]| -> Annotations {
-            pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
-        };
-        let promised = annotated(&[
+        let promised = annotations(&[
             ("nginx.ingress.kubernetes.io/enable-cors", "true"),
             ("nginx.ingress.kubernetes.io/limit-rps", "*"),
             ("other.example/x", "y"),
         ]);
         for (deployed, expected) in [
-            (annotated(&[("limit-rps", "10")]), annotated(&[("enable-cors", "true"), ("limit-rps", "10")])),
-            (annotated(&[("limit-rps", "0")]), annotated(&[("enable-cors", "true"), ("limit-rps", "*")])),
-            (annotated(&[("enable-cors", "yes")]), annotated(&[("enable-cors", "true"), ("limit-rps", "*")])),
+            (annotations(&[("limit-rps", "10")]), annotations(&[("enable-cors", "true"), ("limit-rps", "10")])),
+            (annotations(&[("limit-rps", "0")]), annotations(&[("enable-cors", "true"), ("limit-rps", "*")])),
+            (annotations(&[("enable-cors", "yes")]), annotations(&[("enable-cors", "true"), ("limit-rps", "*")])),
         ] {
             assert_eq!(wanted(&deployed, promised.iter()), expected);
         }

@@ -179,6 +179,10 @@ pub(super) mod tests {
         vec![service, json!({"kind": "Ingress", "metadata": metadata, "spec": {"rules": [rule]}})]
     }
 
+    pub fn annotations(pairs: &[(&str, &str)]) -> Annotations {
+        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    }
+
     pub fn path(path: &str, kind: &str, service: &str) -> Value {
         json!({"path": path, "pathType": kind, "backend": {"service": {"name": service, "port": {"name": "http"}}}})
     }

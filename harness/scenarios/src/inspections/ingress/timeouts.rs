@@ -61,10 +61,7 @@ pub const IDLE: u64 = 65;
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn annotations_from(pairs: &[(&str, &str)]) -> Annotations {
-        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
-    }
+    use crate::inspections::ingress::table::tests::annotations as annotations_from;
 
     #[test]
     fn nginx_has_to_have_the_times_that_are_wanted() {

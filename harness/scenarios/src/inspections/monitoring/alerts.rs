@@ -121,10 +121,7 @@ impl Judge<'_> {
                     check.skipped(AlwaysActive { alert: alert.name.clone() })
                 }
                 (Ok(()), _) => check.passed(AsExpected),
-                (Err(_), Some(severity)) => {
-                    let state = Finding::from(OtherSeverity { severity, promised: alert.severity.clone() });
-                    check.failed(state)
-                }
+                (Err(_), Some(severity)) => check.failed(OtherSeverity { severity, promised: alert.severity.clone() }),
                 (Err(late), None) if has_answered.into_inner() => self.left_out_relabelings.judge(
                     &check,
                     Failure::SilentAlert { expression: &alert.expression },

@@ -266,6 +266,10 @@ mod tests {
         }
     }
 
+    fn described(series: &Example) -> String {
+        format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause))
+    }
+
     #[test]
     fn a_counter_grows_just_below_and_then_just_above_its_limit() {
         let growing = |each_minute| Course::Values { first: 0.0, each_minute };
@@ -298,9 +302,7 @@ mod tests {
             ("free_bytes < 1 * 1024 ^ 2", "free_bytes 1048576 1047527.424"),
             ("kube_pod_status_phase{phase=\"Failed\"} > 0", "kube_pod_status_phase{phase=\"Failed\"} 0 1"),
         ] {
-            let derived = derived(expression);
-            let seen = derived
-                .map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)));
+            let seen = derived(expression).as_ref().map(described);
             assert_eq!(seen.as_deref(), Some(expected), "{expression}");
         }
     }
@@ -351,10 +353,6 @@ mod tests {
             silent_when: vec![series("busy 2"), series("paused 1")],
         };
         let seen = examples(&alert).unwrap();
-        let rendered: Vec<String> = seen
-            .iter()
-            .map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)))
-            .collect();
-        assert_eq!(rendered, ["busy 2 2", "paused 1 _"]);
+        assert_eq!(Vec::from_iter(seen.iter().map(described)), ["busy 2 2", "paused 1 _"]);
     }
 }

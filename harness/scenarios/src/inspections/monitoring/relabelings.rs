@@ -11,10 +11,7 @@ use std::sync::LazyLock;
 
 findings! {
     MonitorRejected { endpoint: usize, field: String, rule: usize, cause: InvalidRelabeling } = "monitor-rejected"
-        => format!(
-            "the Prometheus Operator rejects the monitor: endpoint {endpoint}, {field}[{rule}]: {}",
-            described(cause)
-        );
+        => format!("the Prometheus Operator rejects the monitor: endpoint {endpoint}, {field}[{rule}]: {cause}");
 }
 
 /// Labels that the operator sets for every monitor.
@@ -286,66 +283,32 @@ fn invalid_repetition(pattern: &str) -> Option<InvalidRegex> {
 }
 
 /// Why a relabeling is invalid for Prometheus 2. Actions are in lower case, and fields have the operator's names.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum InvalidRelabeling {
-    /// Go does not compile the rule's regex.
-    Regex {
-        regex: String,
-        cause: InvalidRegex,
-    },
-    UnknownAction {
-        action: String,
-    },
-    /// A field that the action needs is missing or invalid.
-    NeedsField {
-        action: String,
-        field: String,
-    },
-    /// A field is set that the action does not take.
-    ForbiddenField {
-        action: String,
-        field: String,
-    },
-    /// The action takes only these fields, and another is set.
-    OnlyFields {
-        action: String,
-        fields: Vec<String>,
-    },
+    #[error("the regex `{regex}` is invalid: {cause}")]
+    Regex { regex: String, cause: InvalidRegex },
+    #[error("the action `{action}` does not exist")]
+    UnknownAction { action: String },
+    #[error("the action `{action}` needs a valid `{field}`")]
+    NeedsField { action: String, field: String },
+    #[error("the action `{action}` takes no `{field}`")]
+    ForbiddenField { action: String, field: String },
+    #[error("the action `{action}` takes only `{}`", .fields.join("` and `"))]
+    OnlyFields { action: String, fields: Vec<String> },
 }
 
 /// Why Go does not compile a regex.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum InvalidRegex {
-    /// The count of a repetition is above this maximum.
+    #[error("a repeat count is above {max}")]
     RepeatCount { max: u32 },
-    /// A repetition operator directly follows another.
+    #[error("invalid nested repetition operator")]
     NestedRepetition,
     /// A syntax error, with the parser's message.
+    #[error("{message}")]
     Syntax { message: String },
-}
-
-fn described(cause: &InvalidRelabeling) -> String {
-    match cause {
-        InvalidRelabeling::Regex { regex, cause } => {
-            format!("the regex `{regex}` is invalid: {}", described_regex(cause))
-        }
-        InvalidRelabeling::UnknownAction { action } => format!("the action `{action}` does not exist"),
-        InvalidRelabeling::NeedsField { action, field } => format!("the action `{action}` needs a valid `{field}`"),
-        InvalidRelabeling::ForbiddenField { action, field } => format!("the action `{action}` takes no `{field}`"),
-        InvalidRelabeling::OnlyFields { action, fields } => {
-            format!("the action `{action}` takes only `{}`", fields.join("` and `"))
-        }
-    }
-}
-
-fn described_regex(cause: &InvalidRegex) -> String {
-    match cause {
-        InvalidRegex::RepeatCount { max } => format!("a repeat count is above {max}"),
-        InvalidRegex::NestedRepetition => "invalid nested repetition operator".to_owned(),
-        InvalidRegex::Syntax { message } => message.clone(),
-    }
 }
 
 #[cfg(test)]

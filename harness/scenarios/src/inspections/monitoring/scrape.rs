@@ -66,54 +66,52 @@ impl Scenario for MonitoringScrape {
 
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
         let monitoring = deployment.monitoring().ok_or(NoMonitoringPromised)?;
-        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(&monitoring.promise)])
+        Ok(vec![Plan::inspection(run).judges(&monitoring.promise)])
     }
 }
 
-impl MonitoringScrape {
-    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
-        ctx.without_fault();
-        let deployment = ctx.overlay_contract();
-        let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
-        let all = Manifest::rendered(ctx.deployed_objects());
-        let monitoring = &gauntlet_checks::conformance::identity::monitoring(&Manifests::new(&all), monitoring);
-        let rules = rules(ctx.deployed_objects());
-        let settings = settings(ctx, monitoring, &rules).await?;
-        let identity = identity(deployment, monitoring);
-        let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
-        let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
-        let left_out_relabelings = LeftOutRelabelings::new(
-            in_use.flat_map(|(_, relabelings)| relabelings::left_out(relabelings)).collect(),
-            &rules,
-        );
-        let judge = Judge { ctx, monitoring, left_out_relabelings };
-        let rejected = rejected(ctx.deployed_objects());
-        for (monitor, finding) in &rejected {
-            ctx.record(judge.check(TARGET_SCRAPED, monitor).failed(finding.clone()));
-        }
-        let prometheus = match Prometheus::start(ctx, identity, &settings).await? {
-            Ok(prometheus) => prometheus,
-            Err(rule_error) => {
-                for alert in &monitoring.alerts {
-                    ctx.record(judge.check(ALERT_SILENT, &alert.name).failed(Finding::quote(&rule_error)));
-                }
-                return Ok(());
-            }
-        };
-        // Many metrics exist only after the first event that they count, so clients write some data first.
-        let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.overlay_contract()) };
-        let fleet = Fleet::writing(ctx, "events", Load::LIGHT, writers).await?;
-        fleet.await_writers(SERVED, SERVED_WITHIN).await?;
-        ctx.phase(Phase::Observe);
-        judge.targets(&prometheus, &rejected).await;
-        judge.metrics(&prometheus).await;
-        let active = judge.silent_alerts(&prometheus).await?;
-        judge.firing_alerts(&prometheus, &active).await;
-        fleet.finish().await?;
-        let live_targets = judge.labelled_targets(&prometheus).await?;
-        prometheus.remove().await?;
-        judge.replay_alerts(&rules, live_targets.as_ref()).await
+async fn run(ctx: &InspectionContext) -> Result<(), Error> {
+    ctx.without_fault();
+    let deployment = ctx.overlay_contract();
+    let monitoring = deployment.monitoring().ok_or_else(|| Error::harness("no monitoring"))?;
+    let all = Manifest::rendered(ctx.deployed_objects());
+    let monitoring = &gauntlet_checks::conformance::identity::monitoring(&Manifests::new(&all), monitoring);
+    let rules = rules(ctx.deployed_objects());
+    let settings = settings(ctx, monitoring, &rules).await?;
+    let identity = identity(deployment, monitoring);
+    let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
+    let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
+    let left_out_relabelings = LeftOutRelabelings::new(
+        in_use.flat_map(|(_, relabelings)| relabelings::left_out(relabelings)).collect(),
+        &rules,
+    );
+    let judge = Judge { ctx, monitoring, left_out_relabelings };
+    let rejected = rejected(ctx.deployed_objects());
+    for (monitor, finding) in &rejected {
+        ctx.record(judge.check(TARGET_SCRAPED, monitor).failed(finding.clone()));
     }
+    let prometheus = match Prometheus::start(ctx, identity, &settings).await? {
+        Ok(prometheus) => prometheus,
+        Err(rule_error) => {
+            for alert in &monitoring.alerts {
+                ctx.record(judge.check(ALERT_SILENT, &alert.name).failed(Finding::quote(&rule_error)));
+            }
+            return Ok(());
+        }
+    };
+    // Many metrics exist only after the first event that they count, so clients write some data first.
+    let writers = if monitoring.metrics.is_empty() { vec![] } else { Client::for_data(ctx.overlay_contract()) };
+    let fleet = Fleet::writing(ctx, "events", Load::LIGHT, writers).await?;
+    fleet.await_writers(SERVED, SERVED_WITHIN).await?;
+    ctx.phase(Phase::Observe);
+    judge.targets(&prometheus, &rejected).await;
+    judge.metrics(&prometheus).await;
+    let active = judge.silent_alerts(&prometheus).await?;
+    judge.firing_alerts(&prometheus, &active).await;
+    fleet.finish().await?;
+    let live_targets = judge.labelled_targets(&prometheus).await?;
+    prometheus.remove().await?;
+    judge.replay_alerts(&rules, live_targets.as_ref()).await
 }
 
 /// The harness Prometheus's configuration for the deployment's current state.
@@ -167,16 +165,9 @@ impl Judge<'_> {
             let poll = async || {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
                 has_targets.store(!monitor_targets(&seen, &target.name).is_empty(), Ordering::Relaxed);
-                let silent = {
-                    let mut answered = answered.lock();
-                    unscraped(&seen, &target.name, &mut answered)
-                };
-                match silent {
-                    silent if silent.is_empty() => Ok(()),
-                    silent => {
-                        Err(silent.into_iter().map(|(of, why)| format!("{of}: {why}")).collect::<Vec<_>>().join("; "))
-                    }
-                }
+                let silent = unscraped(&seen, &target.name, &mut answered.lock());
+                let silent: Vec<String> = silent.into_iter().map(|(of, why)| format!("{of}: {why}")).collect();
+                if silent.is_empty() { Ok(()) } else { Err(silent.join("; ")) }
             };
             let what = format!("the targets of {}", target.name);
             let check = self.check(TARGET_SCRAPED, &target.name);
@@ -198,31 +189,23 @@ impl Judge<'_> {
 
     async fn metrics(&self, prometheus: &Prometheus<'_>) {
         let images = &self.ctx.overlay_contract().contract.images;
+        let has_only_stubs =
+            !images.is_empty() && images.iter().all(|image| matches!(image.runs, ImageSource::Listener(_)));
         for metric in &self.monitoring.metrics {
             let poll = async || {
                 let names = prometheus.get(Side::Live, "label/__name__/values").await?;
                 let names_metric =
                     |name: &Value| name.as_str().is_some_and(|name| belongs_to_metric(name, &metric.name));
-                names
-                    .as_array()
-                    .is_some_and(|names| names.iter().any(names_metric))
-                    .then_some(())
-                    .ok_or_else(|| "no series".to_owned())
+                let has_series = names.as_array().is_some_and(|names| names.iter().any(names_metric));
+                if has_series { Ok(()) } else { Err("no series".to_owned()) }
             };
             let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, poll).await;
             let check = self.check(METRIC_THERE, &metric.name);
-            match seen {
-                Ok(()) => self.ctx.record(check.passed(AsExpected)),
-                Err(_)
-                    if !images.is_empty()
-                        && images.iter().all(|image| matches!(image.runs, ImageSource::Listener(_))) =>
-                {
-                    self.ctx.record(check.skipped(MetricOfStub { metric: metric.name.clone() }));
-                }
-                Err(late) => {
-                    self.ctx.record(self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None)))
-                }
-            }
+            self.ctx.record(match seen {
+                Ok(()) => check.passed(AsExpected),
+                Err(_) if has_only_stubs => check.skipped(MetricOfStub { metric: metric.name.clone() }),
+                Err(late) => self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None)),
+            });
         }
     }
 }

@@ -318,6 +318,22 @@ mod tests {
     use super::*;
     use serde_json::from_value;
 
+    /// A pod `web` with these labels, whose container `exporter` has the port `metrics`.
+    fn pods(labels: Value) -> [Arc<Pod>; 1] {
+        let metadata = json!({"name": "web", "namespace": "shop", "labels": labels});
+        let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let pod = json!({"metadata": metadata, "spec": {"containers": containers}, "status": {"podIP": "a"}});
+        [Arc::new(from_value(pod).unwrap())]
+    }
+
+    /// The EndpointSlice of a Service, with the pod `web` behind a port of this name.
+    fn slice(service: &str, port: &str) -> EndpointSlice {
+        let metadata = json!({"name": service, "namespace": "shop", "labels": {"kubernetes.io/service-name": service}});
+        let slice = json!({"metadata": metadata, "addressType": "IPv4", "ports": [{"name": port, "port": 9090}],
+            "endpoints": [{"addresses": ["10.0.0.1"], "targetRef": {"name": "web"}}]});
+        from_value(slice).unwrap()
+    }
+
     #[test]
     fn a_monitor_targets_every_pod_behind_the_selected_services() {
         let service = |name: &str, namespace: &str| {
@@ -326,19 +342,7 @@ mod tests {
                 "metadata": {"name": name, "namespace": namespace, "labels": {"app": "web"}},
             })
         };
-        let slice = |service: &str, port: &str| {
-            let endpoint = json!({"addresses": ["10.0.0.1"], "targetRef": {"name": "web-0"}, "conditions": {}});
-            let metadata =
-                json!({"name": service, "namespace": "shop", "labels": {"kubernetes.io/service-name": service}});
-            from_value(json!({
-                "metadata": metadata,
-                "addressType": "IPv4",
-                "endpoints": [endpoint],
-                "ports": [{"name": port, "port": 9090}],
-            }))
-            .unwrap()
-        };
-        let slices: [EndpointSlice; 2] = [slice("web", "metrics"), slice("other", "http")];
+        let slices = [slice("web", "metrics"), slice("other", "http")];
         let live = Live { slices: &slices, pods: &[] };
         for (selector, namespaces, expected) in [
             (json!({"matchLabels": {"app": "web"}}), json!(null), 1),
@@ -363,10 +367,7 @@ mod tests {
         let rule = json!({"sourceLabels": ["__name__"], "regex": "go_.*", "targetLabel": "of", "action": "replace"});
         let spec = json!({"selector": {}, "podMetricsEndpoints": [{"port": "metrics", "metricRelabelings": [rule]}]});
         let monitor = json!({"kind": "PodMonitor", "metadata": {"name": "m", "namespace": "shop"}, "spec": spec});
-        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
-        let pod =
-            json!({"metadata": {"namespace": "shop"}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
-        let found = targets(&[monitor], &Live { slices: &[], pods: &[Arc::new(from_value(pod).unwrap())] });
+        let found = targets(&[monitor], &Live { slices: &[], pods: &pods(json!({})) });
         assert_eq!(
             configuration(&found, "rules")["scrape_configs"][0]["metric_relabel_configs"],
             json!([{"source_labels": ["__name__"], "regex": "go_.*", "target_label": "of", "action": "replace"}])
@@ -377,14 +378,9 @@ mod tests {
     fn relabelings_are_passed_to_prometheus_with_the_labels_that_they_read() {
         let label = "__meta_kubernetes_pod_label_app";
         let endpoints = json!([{"port": "metrics", "relabelings": [{"sourceLabels": [label], "action": "drop"}]}]);
-        let metadata =
-            json!({"name": "web", "namespace": "shop", "labels": {"app": "web", "kubernetes.io/service-name": "web"}});
-        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
-        let pod = json!({"metadata": metadata, "spec": {"containers": containers}, "status": {"podIP": "a"}});
-        let slice = json!({"metadata": metadata, "addressType": "IPv4", "ports": [{"name": "metrics", "port": 80}],
-            "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}]});
-        let slices: [EndpointSlice; 1] = [from_value(slice).unwrap()];
-        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        let metadata = json!({"name": "web", "namespace": "shop"});
+        let slices = [slice("web", "metrics")];
+        let pods = pods(json!({"app": "web"}));
         for (kind, field) in [("ServiceMonitor", "endpoints"), ("PodMonitor", "podMetricsEndpoints")] {
             let monitor = json!({"kind": kind, "metadata": metadata, "spec": {"selector": {}, field: endpoints}});
             let service = json!({"kind": "Service", "metadata": metadata});
@@ -399,17 +395,8 @@ mod tests {
     fn targets_have_the_labels_that_the_operator_copies() {
         let metadata = |labels: Value| json!({"name": "web", "namespace": "shop", "labels": labels});
         let service = json!({"kind": "Service", "metadata": metadata(json!({"a.io/team": "red", "app": "front"}))});
-        let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 80}]}]);
-        let pod = json!({"metadata": metadata(json!({"app": "back", "job": "other"})),
-            "spec": {"containers": containers}, "status": {"podIP": "a"}});
-        let slice = json!({
-            "metadata": metadata(json!({"kubernetes.io/service-name": "web"})),
-            "addressType": "IPv4",
-            "ports": [{"name": "metrics", "port": 80}],
-            "endpoints": [{"addresses": ["a"], "targetRef": {"name": "web"}}],
-        });
-        let slices: [EndpointSlice; 1] = [from_value(slice).unwrap()];
-        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        let slices = [slice("web", "metrics")];
+        let pods = pods(json!({"app": "back", "job": "other"}));
         for (kind, mut spec, label, expected) in [
             ("ServiceMonitor", json!({}), "container", "exporter"),
             ("ServiceMonitor", json!({"targetLabels": ["a.io/team"]}), "a_io_team", "red"),
@@ -436,10 +423,7 @@ mod tests {
             let spec = json!({"selector": {}, "podMetricsEndpoints": [{"port": "metrics"}, endpoint]});
             json!({"kind": "PodMonitor", "metadata": {"name": name, "namespace": "shop"}, "spec": spec})
         };
-        let containers = json!([{"name": "web", "ports": [{"name": "metrics", "containerPort": 80}]}]);
-        let pod =
-            json!({"metadata": {"namespace": "shop"}, "spec": {"containers": containers}, "status": {"podIP": "a"}});
-        let pods: [Arc<Pod>; 1] = [Arc::new(from_value(pod).unwrap())];
+        let pods = pods(json!({}));
         let found = targets(&[monitor("invalid", "("), monitor("valid", "a")], &Live { slices: &[], pods: &pods });
         let monitors: Vec<&str> = found.iter().map(|target| target.monitor.as_str()).collect();
         assert_eq!(monitors, ["valid", "valid"]);

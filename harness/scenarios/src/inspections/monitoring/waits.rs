@@ -6,7 +6,7 @@ use gauntlet_cluster::host::programs;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::words::human_duration;
-use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_findings::{Error, findings};
 use gauntlet_machine::confinement::Confined;
 use gauntlet_manifests::list;
 use gauntlet_model::contract::policy::Alert;
@@ -145,19 +145,17 @@ fn values(course: Course, count: u64) -> String {
 fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &str) -> CheckResult {
     let failed = |query: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(query));
     let promised_us = alert.pending_for.0.as_secs() * 1_000_000;
-    let state = if succeeded {
-        return check.passed(AsExpected);
+    if succeeded {
+        check.passed(AsExpected)
     } else if failed(SILENT) {
-        Finding::from(AlertWithoutCause { expression: alert.expression.clone() })
+        check.failed(AlertWithoutCause { expression: alert.expression.clone() })
     } else if failed(WAITS) {
-        Finding::from(AlertTooEarly { promised_us })
+        check.failed(AlertTooEarly { promised_us })
     } else if failed(FIRES) {
-        Finding::from(AlertTooLate { after_us: (times.deadline - times.cause) * 1_000_000, promised_us })
+        check.failed(AlertTooLate { after_us: (times.deadline - times.cause) * 1_000_000, promised_us })
     } else {
-        let message = text.trim().to_owned();
-        return check.inconclusive(NotReplayed { message });
-    };
-    check.failed(state)
+        check.inconclusive(NotReplayed { message: text.trim().to_owned() })
+    }
 }
 
 #[cfg(test)]

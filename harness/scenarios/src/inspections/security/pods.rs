@@ -104,29 +104,27 @@ impl Scenario for SecurityPods {
             return Err(NoPodSecurityPromised.into());
         }
         let contexts = deployment.workloads().filter_map(|workload| deployment.security_of(workload));
-        Ok(vec![Plan::inspection(|ctx| self.run(ctx)).judges(contexts.flat_map(|context| &context.promise))])
+        Ok(vec![Plan::inspection(run).judges(contexts.flat_map(|context| &context.promise))])
     }
 }
 
-impl SecurityPods {
-    async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
-        ctx.without_fault();
-        ctx.phase(Phase::Observe);
-        ctx.view().complete().await;
-        let snapshot = ctx.view().snapshot();
-        let mut inspections = Vec::new();
-        for promised in promised(ctx.overlay_contract()) {
-            inspections.push(inspect_workload(ctx, promised, &snapshot));
-        }
-        let results = join_all(inspections).await;
-        ctx.phase(Phase::Judge);
-        let mut removed = Ok(());
-        for (result, cleanup) in results {
-            ctx.record(result);
-            removed = removed.and(cleanup);
-        }
-        removed
+async fn run(ctx: &InspectionContext) -> Result<(), Error> {
+    ctx.without_fault();
+    ctx.phase(Phase::Observe);
+    ctx.view().complete().await;
+    let snapshot = ctx.view().snapshot();
+    let mut inspections = Vec::new();
+    for promised in promised(ctx.overlay_contract()) {
+        inspections.push(inspect_workload(ctx, promised, &snapshot));
     }
+    let results = join_all(inspections).await;
+    ctx.phase(Phase::Judge);
+    let mut removed = Ok(());
+    for (result, cleanup) in results {
+        ctx.record(result);
+        removed = removed.and(cleanup);
+    }
+    removed
 }
 
 /// Inspects a workload. Returns the check's result, and the result of deleting the idle pod if one was created.
@@ -177,10 +175,12 @@ async fn inspect_pod(
         ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(NODE_FILTER_ANNOTATION));
     let mut confinements = Vec::new();
     let mut uninspected = BTreeMap::new();
-    for (container, found) in join_all(to_inspect.into_iter().map(|inspected| inspect_container(ctx, inspected))).await
-    {
+    let all_found =
+        join_all(Vec::from_iter(to_inspect.iter().map(|inspected| inspect_container(ctx, inspected)))).await;
+    for (InspectedContainer { container, token, .. }, found) in to_inspect.into_iter().zip(all_found) {
         match found {
             Ok(mut found) => {
+                found.token = found.token.or(token);
                 if let Some(Attempts { files: Err(why), .. }) = &found.attempts {
                     ctx.note(format!("only the mounts of {container} of {} are checked: {why}", pod.name_any()));
                 }
@@ -303,17 +303,7 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
     mounts.find(|mount| volumes.contains(&mount.name.as_str())).map(|mount| mount.mount_path.clone())
 }
 
-/// Inspects a container, and returns its name and confinement.
-async fn inspect_container(
-    ctx: &InspectionContext,
-    inspected: InspectedContainer,
-) -> (String, Result<Confinement, String>) {
-    let found = read_and_attempt(ctx, &inspected).await;
-    let found = found.map(|found| Confinement { token: found.token.or(inspected.token), ..found });
-    (inspected.container, found)
-}
-
-async fn read_and_attempt(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
+async fn inspect_container(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
     let InspectedContainer { namespace, pod, container, inspector, security, .. } = inspected;
     let reader = ContainerRef { namespace, pod, container: inspector };
     enter(ctx, reader, container, None).await?;

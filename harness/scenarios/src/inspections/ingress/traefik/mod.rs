@@ -10,7 +10,7 @@ mod instance;
 mod intended;
 mod table;
 
-use super::answers::{SilentRoutes, silent, undeclared};
+use super::answers::{self, SilentRoutes, silent};
 use super::kinds::{CORS_AS_SET, RATE_LIMITED, ROUTES_ANSWER};
 use super::proxy::Proxy;
 use super::results::qualified;
@@ -20,7 +20,7 @@ use super::{cors, rate::Limit};
 use crate::clients::component_pod::PodIdentity;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::built_in_check::BuiltInCheck;
-use gauntlet_findings::finding::{AsExpected, RequestFailed};
+use gauntlet_findings::finding::RequestFailed;
 use gauntlet_findings::{Error, Finding, Outcome, built_in_check, findings};
 use gauntlet_manifests::selector::selects;
 use gauntlet_manifests::{Manifest, Manifests, list};
@@ -35,7 +35,7 @@ use kube::ResourceExt;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use table::{Rule, RuleStatus, UntestedRoute, untested};
+use table::{Rule, RuleStatus, UntestedRoute};
 
 findings! {
     MiddlewareLimitUntested { middleware: String, per_second: u32 } = "middleware-limit-untested" => format!(
@@ -47,7 +47,7 @@ findings! {
             kinds.join(", ")
         );
     RouteNotRequested { ingress_route: String, reason: UntestedRoute } = "route-not-requested"
-        => format!("not requested: a route of the IngressRoute {ingress_route}, since {}", untested(reason));
+        => format!("not requested: a route of the IngressRoute {ingress_route}, since {reason}");
 }
 
 const ROUTE: &str = "IngressRoute";
@@ -96,7 +96,7 @@ pub async fn judge(ctx: &InspectionContext) -> Result<bool, Error> {
         Ok(proxy) => proxy,
         Err(why) => {
             for owner in routes.into_keys() {
-                let check = check(ctx, owner, &subject(rendered, ROUTE, owner), ROUTES_ANSWER);
+                let check = check(ctx, owner, &subject(rendered, ROUTE, owner));
                 ctx.record(check.inconclusive(Finding::quote(&why.message)));
             }
             return Ok(true);
@@ -122,23 +122,15 @@ fn remark_on_untested(ctx: &InspectionContext, rules: &[Rule]) {
     }
 }
 
-/// Creates a check of an IngressRoute. The check belongs to the contract's promise for that IngressRoute, or to the
-/// built-in check if there is no such promise.
-fn check(ctx: &InspectionContext, route: Owner<'_>, subject: &Subject, name: CheckKind) -> Check {
-    object_check(ctx, (ROUTE, route), subject, name, built_in_check::INGRESS_ROUTES)
+/// The check that the routes of an IngressRoute answer.
+fn check(ctx: &InspectionContext, route: Owner<'_>, subject: &Subject) -> Check {
+    let promise = promise_of(ctx, ROUTE, route, built_in_check::INGRESS_ROUTES);
+    ctx.check(ROUTES_ANSWER, promise).when(Situation::NoFault).about(subject.clone())
 }
 
-fn object_check(
-    ctx: &InspectionContext,
-    (kind, object): (&str, (&str, &str)),
-    subject: &Subject,
-    name: CheckKind,
-    built_in: BuiltInCheck,
-) -> Check {
-    let promise = promised(ctx.overlay_contract(), kind, Some(object))
-        .first()
-        .map_or(built_in.id, |entry| entry.promise.as_str());
-    ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
+/// The id of the contract's promise for an object, or else that of the built-in check.
+fn promise_of<'a>(ctx: &'a InspectionContext, kind: &str, object: Owner<'_>, built_in: BuiltInCheck) -> &'a str {
+    promised(ctx.overlay_contract(), kind, Some(object)).first().map_or(built_in.id, |entry| entry.promise.as_str())
 }
 
 struct IngressRoute<'a> {
@@ -165,12 +157,9 @@ impl IngressRoute<'_> {
         }
         let answering: Vec<&Route> =
             rule_routes.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
-        let check = check(self.ctx, self.owner, &self.subject, ROUTES_ANSWER);
-        self.record(match undeclared(self.ctx, &rule_routes) {
-            _ if !last_seen.is_empty() => check.failed(SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
-            Some(why) => check.skipped(why),
-            None => check.passed(AsExpected),
-        });
+        let check = check(self.ctx, self.owner, &self.subject);
+        let silent = SilentRoutes { mistakes: BTreeMap::new(), last_seen };
+        self.record(answers::judge(self.ctx, &check, &rule_routes, silent));
         if let Some(first) = answering.first() {
             for (namespace, name) in self.middlewares() {
                 self.middleware(&namespace, &name, first, &answering).await;
@@ -203,15 +192,9 @@ impl IngressRoute<'_> {
         let promised = entries.map(|fields| &fields["spec"]).find(|spec| spec.is_object()).unwrap_or(&Value::Null);
         let deployed = self.manifests.find(MIDDLEWARE, namespace, name);
         let deployed = deployed.map_or(&Value::Null, |manifest| &manifest.object["spec"]);
-        let check = |check: CheckKind| {
-            object_check(
-                self.ctx,
-                (MIDDLEWARE, (namespace, name)),
-                &self.subject,
-                check,
-                built_in_check::INGRESS_SETTINGS,
-            )
-        };
+        let promise = promise_of(self.ctx, MIDDLEWARE, (namespace, name), built_in_check::INGRESS_SETTINGS);
+        let check =
+            |kind: CheckKind| self.ctx.check(kind, promise).when(Situation::NoFault).about(self.subject.clone());
         let wanted = intended::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {

@@ -120,7 +120,14 @@ impl Table {
     }
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    /// The object that a reference at this depth leads to, if Traefik reads it.
+    fn find(&self, kind: &str, namespace: &str, name: &str, depth: u8) -> Result<&'a Manifest, RuleStatus> {
+        let is_read = |manifest: &&Manifest| manifest.namespace() == namespace && self.instance.knows(manifest);
+        let found = self.manifests.named(kind, name).find(is_read).filter(|_| depth < MAX_DEPTH);
+        found.ok_or_else(|| RuleStatus::Refused(format!("there is no {kind} {name} in {namespace}")))
+    }
+
     fn rule(&mut self, route: &Manifest, index: usize, rule: &Value) {
         let matched = rule["match"].as_str().unwrap_or_default();
         let example = example(matched);
@@ -187,12 +194,7 @@ impl Reader<'_> {
     fn middleware(&mut self, from: &str, reference: &Value, depth: u8) -> Result<Vec<String>, RuleStatus> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
-        let is_named_object = |manifest: &&Manifest| {
-            (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest)
-        };
-        let found = self.manifests.by_kind("Middleware").find(is_named_object).filter(|_| depth < MAX_DEPTH);
-        let found =
-            found.ok_or_else(|| RuleStatus::Refused(format!("there is no Middleware {name} in {namespace}")))?;
+        let found = self.find("Middleware", namespace, name, depth)?;
         if let Some(chain) = found.object["spec"].get("chain") {
             let parts = list(chain, "middlewares").map(|part| self.middleware(namespace, part, depth + 1));
             return parts.collect::<Result<Vec<Vec<String>>, RuleStatus>>().map(|parts| parts.concat());
@@ -259,13 +261,7 @@ impl Reader<'_> {
     }
 
     fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), RuleStatus> {
-        let is_named_object = |manifest: &&Manifest| {
-            (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest)
-        };
-        let found = self.manifests.by_kind("TraefikService").find(is_named_object).filter(|_| depth < MAX_DEPTH);
-        let found =
-            found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
-        let spec = &found.object["spec"];
+        let spec = &self.find("TraefikService", namespace, name, depth)?.object["spec"];
         match &spec["mirroring"] {
             Value::Null => self.weighted_service(
                 &format!("{namespace}-{name}"),
@@ -332,25 +328,15 @@ fn example(rule: &str) -> Option<(Option<String>, String)> {
 }
 
 /// Why a request on a route would prove nothing about the deployment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum UntestedRoute {
-    /// The rule matches on more than a host and a path.
+    #[error("`{rule}` matches on more than a host and a path")]
     ComplexMatch { rule: String },
-    /// The Service points outside the deployment.
+    #[error("the Service {service} points outside the deployment")]
     ExternalService { service: String },
-    /// No installed controller creates the pods of this custom resource.
+    #[error("no installed controller creates the pods of the {resource} {name}")]
     NoController { resource: String, name: String },
-}
-
-pub fn untested(reason: &UntestedRoute) -> String {
-    match reason {
-        UntestedRoute::ComplexMatch { rule } => format!("`{rule}` matches on more than a host and a path"),
-        UntestedRoute::ExternalService { service } => format!("the Service {service} points outside the deployment"),
-        UntestedRoute::NoController { resource, name } => {
-            format!("no installed controller creates the pods of the {resource} {name}")
-        }
-    }
 }
 
 #[cfg(test)]
