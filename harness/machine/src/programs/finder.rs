@@ -57,13 +57,6 @@ impl Default for Finder {
     }
 }
 
-/// A directory that may have a release.
-struct SearchDirectory {
-    directory: PathBuf,
-    /// Whether the version of the directory's programs has already been verified.
-    is_checked: bool,
-}
-
 impl Finder {
     /// Ignores the programs that are installed on the machine.
     pub fn without_machine(self) -> Self {
@@ -128,7 +121,7 @@ impl Finder {
 
     /// Returns the paths of the release's programs if this machine already has them. Fetches nothing.
     pub async fn locate(&self, release: &Release) -> Option<Found> {
-        for SearchDirectory { directory, is_checked } in self.directories(release) {
+        for (directory, is_checked) in self.directories(release) {
             let found: Found = release.programs.iter().map(|program| (*program, directory.join(program))).collect();
             if found.values().all(|path| path.is_file()) && (is_checked || is_release(release, &directory).await) {
                 return Some(found);
@@ -137,21 +130,13 @@ impl Finder {
         None
     }
 
-    /// The directories that may have a release.
-    fn directories(&self, release: &Release) -> Vec<SearchDirectory> {
+    /// The directories that may have a release, each with whether the version of its programs has been verified.
+    fn directories(&self, release: &Release) -> Vec<(PathBuf, bool)> {
         let named = self.named.iter().flat_map(|named| [named.join(release.directory()), named.clone()]);
-        let caches = std::iter::once(&self.cache)
-            .chain(&self.shared)
-            .map(|cache| SearchDirectory { directory: cache.join(release.directory()), is_checked: true });
-        let installed_directories = self
-            .search_path
-            .iter()
-            .map(|directory| SearchDirectory { directory: directory.clone(), is_checked: false });
-        named
-            .map(|directory| SearchDirectory { directory, is_checked: false })
-            .chain(caches)
-            .chain(installed_directories)
-            .collect()
+        let caches =
+            std::iter::once(&self.cache).chain(&self.shared).map(|cache| (cache.join(release.directory()), true));
+        let installed = self.search_path.iter().map(|directory| (directory.clone(), false));
+        named.map(|directory| (directory, false)).chain(caches).chain(installed).collect()
     }
 
     async fn lock(&self, release: &Release) -> Result<fs::File, Error> {
@@ -235,7 +220,7 @@ pub fn find(name: &str) -> Option<PathBuf> {
     let tools = releases::tools();
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };
     let directories = Finder::default().directories(release);
-    directories.into_iter().map(|searched| searched.directory.join(name)).find(|program| program.is_file())
+    directories.into_iter().map(|(directory, _)| directory.join(name)).find(|program| program.is_file())
 }
 
 #[cfg(test)]
