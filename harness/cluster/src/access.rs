@@ -15,6 +15,7 @@ pub(crate) use quoted_value::without_long_values;
 use crate::tls::Signers;
 use crate::warnings::WarningService;
 use gauntlet_findings::{Error, suggest};
+use kube::api::{Api, ApiResource, DynamicObject};
 use kube::client::{AuthError, ClientBuilder};
 use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig};
 use kube::discovery::Discovery;
@@ -131,6 +132,14 @@ impl Access {
         let is_shared = false;
         let context = None;
         Ok(Self { client, kubeconfig, context, server, is_shared, retry_stats, certificate_expired, signers })
+    }
+
+    /// The API of a kind in one namespace, or else in all of them.
+    pub(crate) fn dynamic(&self, kind: &ApiResource, namespace: Option<&str>) -> Api<DynamicObject> {
+        match namespace {
+            Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, kind),
+            None => Api::all_with(self.client.clone(), kind),
+        }
     }
 
     /// Discovers the API's kinds with aggregated discovery. With per-group discovery, one group whose CRD is being
@@ -265,6 +274,19 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
+/// Like `WithContext`, for an API request: the error has the [short form](error_message) of the API's message.
+pub trait WithApiContext<T> {
+    /// # Errors
+    /// The request failed. `doing` describes it.
+    fn with_api_context(self, doing: impl FnOnce() -> String) -> Result<T, Error>;
+}
+
+impl<T> WithApiContext<T> for Result<T, kube::Error> {
+    fn with_api_context(self, doing: impl FnOnce() -> String) -> Result<T, Error> {
+        self.map_err(|error| Error::harness(error_message(&error)).doing(doing()))
+    }
+}
+
 /// Treats a 404 response as success, for example when the object to delete is already gone.
 ///
 /// # Errors
@@ -297,10 +319,14 @@ mod tests {
     use serde_json::{Value, json};
 
     impl Access {
-        /// Access through a client of a fake API.
-        pub(crate) fn fake(client: Client, is_shared: bool) -> Self {
+        /// Access to a fake API, which answers a request for a path with a status code and a body.
+        pub(crate) fn fake(is_shared: bool, answer: impl Fn(&str) -> (u16, String) + Send + 'static) -> Self {
+            let service = tower::service_fn(move |request: http::Request<Body>| {
+                let (code, body) = answer(request.uri().path());
+                std::future::ready(http::Response::builder().status(code).body(Body::from(body.into_bytes())))
+            });
             Self {
-                client,
+                client: Client::new(service, "default"),
                 kubeconfig: PathBuf::new(),
                 context: None,
                 server: String::new(),
@@ -326,15 +352,11 @@ mod tests {
         let core = list(json!([{"versions": [{"version": "v1", "resources": [pods]}]}]));
         let going = json!({"metadata": {"name": "going.example"}, "versions": [{"version": "v1", "resources": []}]});
         let others = list(json!([going]));
-        let service = tower::service_fn(move |request: http::Request<Body>| {
-            let (code, answer) = match request.uri().path() {
-                "/api" => (200, core.to_string()),
-                "/apis" => (200, others.to_string()),
-                _ => (404, "404 page not found".to_owned()),
-            };
-            async move { http::Response::builder().status(code).body(Body::from(answer.into_bytes())) }
-        });
-        Access::fake(Client::new(service, "default"), true)
+        Access::fake(true, move |path| match path {
+            "/api" => (200, core.to_string()),
+            "/apis" => (200, others.to_string()),
+            _ => (404, "404 page not found".to_owned()),
+        })
     }
 
     #[tokio::test]

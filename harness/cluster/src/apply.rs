@@ -128,11 +128,8 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
     for object in objects {
         let doing = || format!("cannot delete {}", name_of(object));
-        let Ok((resource, capabilities)) = resolve(&kinds, object) else { continue };
-        let is_namespaced = matches!(capabilities.scope, Scope::Namespaced);
-        let namespace = object["metadata"]["namespace"].as_str().filter(|_| is_namespaced);
+        let Some(api) = api_among(access, &kinds, object) else { continue };
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
-        let api = api_for(access, &resource, namespace, is_namespaced);
         if access.is_shared
             && let Some(run) = object["metadata"]["labels"][RUN_LABEL].as_str()
             && let Some(found) = api.get_opt(name).await.with_context(doing)?
@@ -399,12 +396,7 @@ pub(crate) fn api_for(
     namespace: Option<&str>,
     is_namespaced: bool,
 ) -> Api<DynamicObject> {
-    let client = access.client.clone();
-    match namespace {
-        Some(namespace) => Api::namespaced_with(client, namespace, resource),
-        None if is_namespaced => Api::default_namespaced_with(client, resource),
-        None => Api::all_with(client, resource),
-    }
+    access.dynamic(resource, namespace.or(is_namespaced.then(|| access.client.default_namespace())))
 }
 
 /// Looks up the API resource for an object's `apiVersion` and `kind`.

@@ -9,7 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Status, StatusCause};
 use kube::api::{AttachParams, LogParams};
 use kube::{Api, Client};
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 
 /// The output and exit code of a command in a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -150,24 +150,11 @@ async fn run(
     if let Some((stdin, input)) = stdin.as_mut().zip(input) {
         stdin.write_all(input.as_bytes()).await.map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
     }
-    let mut stdout = Vec::new();
-    let mut stderr = Vec::new();
     let out = process.stdout();
     let err = process.stderr();
     let status = process.take_status();
-    let read_out = async {
-        match out {
-            Some(mut out) => out.read_to_end(&mut stdout).await.map(drop),
-            None => Ok(()),
-        }
-    };
-    let read_err = async {
-        match err {
-            Some(mut err) => err.read_to_end(&mut stderr).await.map(drop),
-            None => Ok(()),
-        }
-    };
-    tokio::try_join!(read_out, read_err).map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
+    let (stdout, stderr) =
+        tokio::try_join!(text_of(out), text_of(err)).map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
     let status = match status {
         Some(status) => status.await,
         None => None,
@@ -177,11 +164,15 @@ async fn run(
     let code = exit_code(&status);
     // Only the status says why a command has no exit code, for example that the image lacks the program.
     let reason = status.message.as_deref().filter(|_| code == -1).unwrap_or_default();
-    Ok(Output {
-        stdout: String::from_utf8_lossy(&stdout).into_owned(),
-        stderr: String::from_utf8_lossy(&stderr).into_owned() + reason,
-        code,
-    })
+    Ok(Output { stdout, stderr: stderr + reason, code })
+}
+
+async fn text_of(stream: Option<impl AsyncRead + Unpin>) -> std::io::Result<String> {
+    let mut bytes = Vec::new();
+    if let Some(mut stream) = stream {
+        stream.read_to_end(&mut bytes).await?;
+    }
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 fn exit_code(status: &Status) -> i32 {

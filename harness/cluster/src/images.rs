@@ -302,14 +302,15 @@ mod tests {
         gauntlet_model::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images
     }
 
-    fn images() -> Vec<Image> {
-        images_with("runs: {image: example.com/dashboard:v1}")
+    fn parsed(images: &str) -> Vec<Image> {
+        gauntlet_manifests::yaml::parse("images", images).unwrap()
     }
 
     fn container(image: &str) -> Value {
         let spec = json!({"containers": [{"name": "c", "image": image, "args": ["serve"]}]});
         let object = json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}});
-        replaced(vec![object], &images(), "example.com/agent:1")[0]["spec"]["template"]["spec"]["containers"][0].clone()
+        let images = images_with("runs: {image: example.com/dashboard:v1}");
+        replaced(vec![object], &images, "example.com/agent:1")[0]["spec"]["template"]["spec"]["containers"][0].clone()
     }
 
     #[test]
@@ -323,8 +324,7 @@ mod tests {
 
     #[test]
     fn a_listener_migrates_for_a_stub_in_containers_that_run_to_completion() {
-        let images = "[{name: api, runs: {stub: api}, jobs: {migrate: URL}}]";
-        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
+        let images = parsed("[{name: api, runs: {stub: api}, jobs: {migrate: URL}}]");
         let container = json!([{"name": "api", "image": "api:1"}]);
         let pod = json!({"kind": "Pod", "spec": {"initContainers": container, "containers": container}});
         let pulled = replaced(vec![pod.clone()], &images, "agent:1").remove(0);
@@ -346,8 +346,7 @@ mod tests {
             (443, json!({"securityContext": {"runAsNonRoot": true}}), false),
             (443, json!({"hostNetwork": true}), false),
         ] {
-            let images = format!("[{{name: proxy, runs: {{listener: [{port}]}}}}]");
-            let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", &images).unwrap();
+            let images = parsed(&format!("[{{name: proxy, runs: {{listener: [{port}]}}}}]"));
             spec["containers"] = json!([{"name": "proxy", "image": "proxy:1"}]);
             let pod = replaced(vec![json!({"kind": "Pod", "spec": spec})], &images, "agent:1").remove(0);
             assert_eq!(pod["spec"]["securityContext"]["sysctls"][0]["value"] == "0", expected, "{pod}");
@@ -356,8 +355,7 @@ mod tests {
 
     #[test]
     fn an_image_answers_in_each_workload_on_the_ports_that_it_has_there() {
-        let images = "[{name: proxy, runs: {listener: [8443, 9100]}}]";
-        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
+        let images = parsed("[{name: proxy, runs: {listener: [8443, 9100]}}]");
         let workload = |name: &str, port: u16| {
             let container = json!({"name": "proxy", "image": "proxy:1", "ports": [{"containerPort": port}]});
             json!({"kind": "Deployment", "metadata": {"name": name},
@@ -378,8 +376,7 @@ mod tests {
         let object = json!({"kind": "Deployment", "metadata": {"name": "web"},
             "spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}}}});
         for (ports, answers) in [("[80]", false), ("[80, 81]", true), ("[]", true)] {
-            let images = format!("[{{name: web, runs: {{listener: {ports}}}}}]");
-            let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", &images).unwrap();
+            let images = parsed(&format!("[{{name: web, runs: {{listener: {ports}}}}}]"));
             let objects = listening(vec![object.clone()], &images);
             let container = &objects[0]["spec"]["template"]["spec"]["containers"][0];
             assert_eq!((listens_on(container, 80), listens_on(container, 81)), (true, answers), "{ports}");
@@ -388,8 +385,7 @@ mod tests {
 
     #[test]
     fn a_listener_gets_its_job_role_unless_it_runs_to_completion() {
-        let images = "[{name: worker, runs: {listener: [8081]}, jobs: {do: DATABASE_URL}}]";
-        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
+        let images = parsed("[{name: worker, runs: {listener: [8081]}, jobs: {do: DATABASE_URL}}]");
         let of =
             |kind: &str| json!({"kind": kind, "spec": {"template": {"spec": {"containers": [{"image": "worker:1"}]}}}});
         let objects = listening(vec![of("Deployment"), of("Job")], &images);
@@ -401,8 +397,8 @@ mod tests {
 
     #[test]
     fn an_image_migrates_as_init_container_and_accepts_jobs_otherwise() {
-        let images = "[{name: api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, migrate: ADMIN_URL}}]";
-        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
+        let images =
+            parsed("[{name: api, runs: {listener: [8080]}, jobs: {accept: DATABASE_URL, migrate: ADMIN_URL}}]");
         let spec = json!({"initContainers": [{"image": "api:1"}], "containers": [{"image": "api:1"}]});
         let objects = listening(vec![json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}})], &images);
         let spec = &objects[0]["spec"]["template"]["spec"];
@@ -431,8 +427,7 @@ mod tests {
 
     #[test]
     fn listeners_of_one_pod_do_not_take_each_others_ports() {
-        let images = "[{name: web, runs: {listener: [80, 9090]}}, {name: metrics, runs: {listener: [9090]}}]";
-        let images: Vec<Image> = gauntlet_manifests::yaml::parse("images", images).unwrap();
+        let images = parsed("[{name: web, runs: {listener: [80, 9090]}}, {name: metrics, runs: {listener: [9090]}}]");
         let spec =
             json!({"containers": [{"name": "web", "image": "web:1"}, {"name": "metrics", "image": "metrics:1"}]});
         let object = json!({"kind": "Deployment", "spec": {"template": {"spec": spec}}});

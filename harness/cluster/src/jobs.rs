@@ -1,11 +1,11 @@
 //! Creates Jobs from a CronJob's template, like `kubectl create job --from`, and reruns Jobs.
 
-use crate::access::{Access, RUN_LABEL, error_message, unless_missing};
+use crate::access::{Access, RUN_LABEL, WithApiContext, unless_missing};
 use crate::view::Snapshot;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
-use kube::api::{Api, DeleteParams, PostParams, PropagationPolicy};
+use kube::api::{Api, DeleteParams, PostParams};
 use kube::runtime::conditions::is_deleted;
 use kube::runtime::wait::await_condition;
 use kube::{Resource, ResourceExt};
@@ -20,7 +20,7 @@ const GONE_WITHIN: Duration = Duration::from_secs(60);
 /// An API request failed. A missing CronJob is `Ok(None)`.
 pub async fn cron_job(access: &Access, namespace: &str, name: &str) -> Result<Option<CronJob>, Error> {
     let api: Api<CronJob> = Api::namespaced(access.client.clone(), namespace);
-    api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get CronJob {name}: {}", error_message(&e))))
+    api.get_opt(name).await.with_api_context(|| format!("cannot get CronJob {name}"))
 }
 
 /// Builds a Job from a CronJob's template, and adds the variables in `env` to its containers.
@@ -76,9 +76,7 @@ async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool,
     match api.create(&PostParams::default(), &job).await {
         Ok(_) => Ok(true),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-        Err(error) => {
-            Err(Error::harness(format!("cannot create the job {}: {}", job.name_any(), error_message(&error))))
-        }
+        Err(error) => Err(error).with_api_context(|| format!("cannot create the job {}", job.name_any())),
     }
 }
 
@@ -89,8 +87,7 @@ async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool,
 /// An API request failed.
 pub async fn rerunnable(access: &Access, namespace: &str, name: &str) -> Result<Option<Value>, Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let job =
-        api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", error_message(&e))))?;
+    let job = api.get_opt(name).await.with_api_context(|| format!("cannot get job {name}"))?;
     Ok(job.map(|job| without_generated_fields(&json!(job))))
 }
 
@@ -115,10 +112,8 @@ fn without_generated_fields(job: &Value) -> Value {
 /// An API request failed. A missing Job is not an error.
 pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let parameters =
-        DeleteParams { propagation_policy: Some(PropagationPolicy::Background), ..DeleteParams::default() };
-    unless_missing(api.delete(name, &parameters).await)
-        .map_err(|error| Error::harness(format!("cannot delete the job {name}: {}", error_message(&error))))
+    unless_missing(api.delete(name, &DeleteParams::background()).await)
+        .with_api_context(|| format!("cannot delete the job {name}"))
 }
 
 /// Deletes the Job named `name`, waits until it is gone, and then creates `job`.
@@ -142,8 +137,7 @@ pub async fn restore(access: &Access, namespace: &str, name: &str, job: Value) -
 
 async fn delete_and_wait(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let old =
-        api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", error_message(&e))))?;
+    let old = api.get_opt(name).await.with_api_context(|| format!("cannot get job {name}"))?;
     delete(access, namespace, name).await?;
     if let Some(uid) = old.and_then(|job| job.uid()) {
         match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
@@ -213,21 +207,16 @@ pub fn is_suspended_by_author(cron_job: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use http::{Request, Response};
-    use kube::client::Body;
-    use std::convert::Infallible;
     use std::sync::Arc;
 
     #[tokio::test]
     async fn a_job_is_not_put_back_where_its_namespace_is_gone() {
-        let service = tower::service_fn(|_: Request<Body>| async {
+        let access = Access::fake(false, |_| {
             let message = "namespaces \"ns\" not found";
             let status = json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
                 "message": message, "reason": "NotFound", "code": 404});
-            let answer = Response::builder().status(404).body(Body::from(status.to_string().into_bytes()));
-            Ok::<_, Infallible>(answer.unwrap())
+            (404, status.to_string())
         });
-        let access = Access::fake(kube::Client::new(service, "default"), false);
         let job = json!({"metadata": {"name": "j"}});
         restore(&access, "ns", "j", job.clone()).await.unwrap();
         assert!(create(&access, "ns", job).await.unwrap_err().message.contains("no namespace ns"));

@@ -43,24 +43,20 @@ impl RunNamespaces {
 mod tests {
     use super::*;
     use crate::access::RUN_LABEL;
-    use http::{Request, Response};
-    use kube::client::Body;
     use serde_json::json;
-    use std::convert::Infallible;
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     /// A fake API in which each namespace is named after the run that owns it.
     fn access(is_shared: bool, asked: Arc<AtomicUsize>) -> Access {
-        let service = tower::service_fn(move |request: Request<Body>| {
+        Access::fake(is_shared, move |path| {
             asked.fetch_add(1, Ordering::Relaxed);
-            let name = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
+            let name = path.rsplit('/').next().unwrap_or_default();
             let labels = if name == "foreign" { json!({}) } else { json!({RUN_LABEL: name}) };
             let namespace =
                 json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}});
-            async move { Ok::<_, Infallible>(Response::new(Body::from(namespace.to_string().into_bytes()))) }
-        });
-        Access::fake(kube::Client::new(service, "default"), is_shared)
+            (200, namespace.to_string())
+        })
     }
 
     #[tokio::test]

@@ -4,14 +4,12 @@ use crate::access::{Access, error_message};
 use crate::view::Snapshot;
 use futures::future::try_join_all;
 use gauntlet_findings::Error;
+pub use gauntlet_manifests::node_count::ZONE;
 use k8s_openapi::api::core::v1::{Pod, Toleration};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, Preconditions};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// The label that says which zone a node is in.
-pub const ZONE: &str = "topology.kubernetes.io/zone";
 
 const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 

@@ -1,6 +1,6 @@
 //! Cordons, uncordons and drains nodes and evicts pods, as `kubectl` does. Also reads the heartbeats of nodes.
 
-use crate::access::{Access, error_message, run_of};
+use crate::access::{Access, WithApiContext, error_message, run_of};
 use crate::progress::{Progress, Waiting};
 use crate::ready::is_finished;
 use crate::view::{Snapshot, View};
@@ -10,9 +10,10 @@ use gauntlet_findings::error::WithContext;
 use gauntlet_recording::timeline::Action;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::{Node, Pod};
-use kube::api::{Api, EvictParams};
+use kube::api::{Api, EvictParams, ListParams};
 use kube::{Resource, ResourceExt};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The longest delay before a refused eviction is retried; any change to the PDBs triggers a retry at once.
@@ -20,24 +21,23 @@ const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// # Errors
 /// The API request failed.
+pub async fn list(access: &Access) -> Result<Vec<Node>, Error> {
+    let nodes: Api<Node> = Api::all(access.client.clone());
+    Ok(nodes.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?.items)
+}
+
+/// # Errors
+/// The API request failed.
 pub async fn cordon(access: &Access, node: &str) -> Result<(), Error> {
     let nodes: Api<Node> = Api::all(access.client.clone());
-    nodes
-        .cordon(node)
-        .await
-        .map(drop)
-        .map_err(|e| Error::harness(format!("cannot cordon {node}: {}", error_message(&e))))
+    nodes.cordon(node).await.map(drop).with_api_context(|| format!("cannot cordon {node}"))
 }
 
 /// # Errors
 /// The API request failed.
 pub async fn uncordon(access: &Access, node: &str) -> Result<(), Error> {
     let nodes: Api<Node> = Api::all(access.client.clone());
-    nodes
-        .uncordon(node)
-        .await
-        .map(drop)
-        .map_err(|e| Error::harness(format!("cannot uncordon {node}: {}", error_message(&e))))
+    nodes.uncordon(node).await.map(drop).with_api_context(|| format!("cannot uncordon {node}"))
 }
 
 /// # Errors
@@ -50,9 +50,7 @@ pub async fn is_cordoned(access: &Access, node: &str) -> Result<bool, Error> {
 
 /// Whether the node's `Ready` condition is true.
 pub fn is_ready(snapshot: &Snapshot, node: &str) -> bool {
-    let node = snapshot.nodes.iter().find(|other| other.name_any() == node);
-    let conditions = node.iter().filter_map(|node| node.status.as_ref()?.conditions.as_ref()).flatten();
-    conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
+    snapshot.nodes.iter().any(|other| other.name_any() == node && crate::remote::nodes::is_ready(other))
 }
 
 /// A node's last lease renewal.
@@ -222,9 +220,8 @@ pub async fn empty(
 }
 
 /// The pods that a drain of this node has to evict.
-pub fn pods_to_evict(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
-    let is_on_node =
-        |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
+pub fn pods_to_evict(pods: &[Arc<Pod>], node: &str) -> Vec<Arc<Pod>> {
+    let is_on_node = |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
     let belongs_to_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
     let stays = |pod: &Pod| belongs_to_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);
     pods.iter().filter(is_on_node).filter(|pod| !stays(pod)).cloned().collect()
@@ -258,7 +255,7 @@ pub fn is_controlled(pod: &Pod) -> bool {
     pod.owner_references().iter().any(|owner| owner.controller == Some(true))
 }
 
-fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
+fn check_recreatable(pods: &[Arc<Pod>], node: &str) -> Result<(), Error> {
     let is_harness_pod = |pod: &Pod| run_of(pod).is_some();
     let unrecoverable = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
     let unrecoverable: Vec<String> =
@@ -285,7 +282,7 @@ struct Refusals {
 /// requests for the others.
 async fn evict_all(
     access: &Access,
-    left: &[std::sync::Arc<Pod>],
+    left: &[Arc<Pod>],
     granted: &mut BTreeSet<String>,
     drained: &mut Drained,
     progress: &dyn Progress,
@@ -315,7 +312,7 @@ async fn evict_all(
     Ok(refused)
 }
 
-fn describe(left: &[std::sync::Arc<Pod>], refused: &[String]) -> String {
+fn describe(left: &[Arc<Pod>], refused: &[String]) -> String {
     let names: Vec<String> = left.iter().map(|pod| pod.name_any()).collect();
     match refused.first() {
         None => format!("still there: {}", names.join(", ")),
@@ -327,7 +324,6 @@ fn describe(left: &[std::sync::Arc<Pod>], refused: &[String]) -> String {
 mod tests {
     use super::*;
     use serde_json::{Value, json};
-    use std::sync::Arc;
 
     fn pod(name: &str, node: &str, owner: &str, phase: &str) -> Arc<Pod> {
         let owner = json!([{"apiVersion": "apps/v1", "kind": owner, "name": "o", "uid": "u"}]);

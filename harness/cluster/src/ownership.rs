@@ -1,7 +1,7 @@
 //! Object ownership on a shared cluster: Gauntlet owns only objects that carry a run label, and the
 //! [volumes](crate::retained_volumes) that were provisioned for its PVCs.
 
-use crate::access::{Access, RUN_LABEL, error_message, run_of};
+use crate::access::{Access, RUN_LABEL, WithApiContext, error_message, run_of};
 use crate::retained_volumes;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -199,25 +199,16 @@ async fn remove_other_objects(access: &Access, is_chosen: impl Fn(&str) -> bool)
             }
             let api: Api<DynamicObject> = Api::all_with(access.client.clone(), &resource);
             let found = match api.list(&ListParams::default().labels(RUN_LABEL)).await {
-                Ok(found) => found,
                 Err(kube::Error::Api(status)) if [403, 404, 405].contains(&status.code) => continue,
-                Err(error) => {
-                    let what = format!("cannot list Gauntlet's {}: {}", resource.plural, error_message(&error));
-                    return Err(Error::harness(what));
-                }
+                found => found.with_api_context(|| format!("cannot list Gauntlet's {}", resource.plural))?,
             };
             for object in found.items.into_iter().filter(|found| run_of(found).is_some_and(&is_chosen)) {
                 let name = object.name_any();
-                let api: Api<DynamicObject> = match object.namespace() {
-                    Some(namespace) => Api::namespaced_with(access.client.clone(), &namespace, &resource),
-                    None => api.clone(),
-                };
+                let api = access.dynamic(&resource, object.namespace().as_deref());
                 match api.delete(&name, &delete_params_for_uid(&object.uid().unwrap_or_default())).await {
                     Ok(_) => removed.push(format!("{} {name}", resource.kind)),
                     Err(kube::Error::Api(status)) if status.code == 404 => {}
-                    Err(error) => {
-                        return Err(Error::harness(format!("cannot remove {name}: {}", error_message(&error))));
-                    }
+                    Err(error) => return Err(error).with_api_context(|| format!("cannot remove {name}")),
                 }
             }
         }

@@ -30,8 +30,7 @@ pub async fn create(
     deployment: OverlayContract<'_>,
     directory: &Path,
 ) -> Result<(), Error> {
-    apply::apply(access, run, all(&access.signers, deployment, directory)?).await?;
-    Ok(())
+    apply::apply(access, run, all(&access.signers, deployment, directory)?).await
 }
 
 /// Like [`create`], but creates only the objects and Secret keys that are missing. Existing objects are left alone:

@@ -209,6 +209,11 @@ pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item 
         .filter_map(|state| state.terminated.as_ref())
 }
 
+/// The latest known termination of a container.
+pub(crate) fn last_termination(status: &ContainerStatus) -> Option<&ContainerStateTerminated> {
+    [&status.state, &status.last_state].into_iter().flatten().find_map(|state| state.terminated.as_ref())
+}
+
 /// Returns the pod's name, followed by the last termination of one of its containers if there is one, as in
 /// `api-0 (main: Error with exit code 3)`.
 pub fn named_with_end(pod: &Pod) -> String {

@@ -21,16 +21,13 @@ impl Issuer {
     /// # Errors
     /// Key generation failed.
     pub fn new(authority: &Authority) -> Result<Self, Error> {
-        Self::named(&authority.common_name)
-            .with_context(|| format!("cannot create the certificate authority `{}`", authority.name.value))
-    }
-
-    fn named(common_name: &str) -> Result<Self, rcgen::Error> {
+        let doing = || format!("cannot create the certificate authority `{}`", authority.name.value);
         let mut params = CertificateParams::default();
-        params.distinguished_name.push(DnType::CommonName, common_name);
+        params.distinguished_name.push(DnType::CommonName, authority.common_name.as_str());
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        Ok(Self { issuer: CertifiedIssuer::self_signed(params, KeyPair::generate()?)? })
+        let key = KeyPair::generate().with_context(doing)?;
+        Ok(Self { issuer: CertifiedIssuer::self_signed(params, key).with_context(doing)? })
     }
 
     /// The data of the certificate's secret, in PEM.

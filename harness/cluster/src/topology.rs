@@ -10,13 +10,12 @@ use crate::access::{Access, error_message};
 use crate::remote::nodes::CONTROL_PLANE;
 use futures::future::try_join_all;
 use gauntlet_findings::Error;
-use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::node_count::{HOSTNAME, ZONE};
 use gauntlet_manifests::workload::Workload;
 use gauntlet_manifests::{Manifest, Manifests, list};
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams, Patch, PatchParams};
+use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -39,10 +38,10 @@ pub enum Zones {
 /// An API request failed.
 pub async fn arrange(access: &Access, workers: &[String], zones: Zones, objects: &[Value]) -> Result<(), Error> {
     let api: Api<Node> = Api::all(access.client.clone());
-    let nodes = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
+    let nodes = crate::nodes::list(access).await?;
     let manifests = Manifest::rendered(objects);
     let keeps_control_plane = Manifests::new(&manifests).workloads.iter().any(needs_control_plane_labels);
-    let changes = changed_labels(&nodes.items, workers, zones, keeps_control_plane);
+    let changes = changed_labels(&nodes, workers, zones, keeps_control_plane);
     let patches = changes.iter().map(async |(node, labels)| {
         let patch = Patch::Merge(json!({"metadata": {"labels": labels}}));
         let labelled = api.patch(node, &PatchParams::default(), &patch).await;

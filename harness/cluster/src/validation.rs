@@ -118,7 +118,6 @@ async fn discover(access: &Access) -> Result<Discovery, Error> {
 fn assumed_objects(objects: &[Value]) -> Vec<Value> {
     let named =
         |pointer| objects.iter().filter_map(|object| object.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
-    let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
     let class = |name| {
         json!({
             "apiVersion": "node.k8s.io/v1",
@@ -134,7 +133,7 @@ fn assumed_objects(objects: &[Value]) -> Vec<Value> {
     named("/metadata/namespace")
         .into_iter()
         .filter(|name| !defined.contains(name))
-        .map(namespace)
+        .map(crate::namespaces::object)
         .chain(classes)
         .collect()
 }

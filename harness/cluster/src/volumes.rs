@@ -1,6 +1,6 @@
 //! Reads and changes the replica counts and PVCs of StatefulSets.
 
-use crate::access::{Access, error_message, unless_missing};
+use crate::access::{Access, WithApiContext, unless_missing};
 use gauntlet_findings::Error;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -15,8 +15,7 @@ use serde_json::json;
 pub async fn replicas(access: &Access, namespace: &str, stateful_set: &str) -> Result<i32, Error> {
     let api: Api<StatefulSet> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get(stateful_set).await;
-    let found =
-        found.map_err(|e| Error::harness(format!("cannot get StatefulSet {stateful_set}: {}", error_message(&e))))?;
+    let found = found.with_api_context(|| format!("cannot get StatefulSet {stateful_set}"))?;
     Ok(found.spec.and_then(|spec| spec.replicas).unwrap_or(1))
 }
 
@@ -28,7 +27,7 @@ pub async fn scale(access: &Access, namespace: &str, stateful_set: &str, replica
     api.patch_scale(stateful_set, &PatchParams::default(), &patch)
         .await
         .map(drop)
-        .map_err(|e| Error::harness(format!("cannot scale {stateful_set} to {replicas}: {}", error_message(&e))))
+        .with_api_context(|| format!("cannot scale {stateful_set} to {replicas}"))
 }
 
 /// Names of the PVCs that a pod mounts.
@@ -44,7 +43,7 @@ pub fn pvcs_of(pod: &Pod) -> Vec<String> {
 pub async fn pvc(access: &Access, namespace: &str, name: &str) -> Result<Option<(String, String)>, Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get_opt(name).await;
-    let found = found.map_err(|e| Error::harness(format!("cannot get PVC {name}: {}", error_message(&e))))?;
+    let found = found.with_api_context(|| format!("cannot get PVC {name}"))?;
     Ok(found.map(|pvc| {
         let phase = pvc.status.as_ref().and_then(|status| status.phase.clone()).unwrap_or_default();
         (pvc.uid().unwrap_or_default(), phase)
@@ -56,5 +55,5 @@ pub async fn pvc(access: &Access, namespace: &str, name: &str) -> Result<Option<
 pub async fn delete_pvc(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     unless_missing(api.delete(name, &DeleteParams::default()).await)
-        .map_err(|error| Error::harness(format!("cannot delete PVC {name}: {}", error_message(&error))))
+        .with_api_context(|| format!("cannot delete PVC {name}"))
 }

@@ -4,7 +4,7 @@
 //! has had no effect, so it can always be retried. If a PDB refuses an eviction, the refusal is returned to the caller.
 
 use super::error_message;
-use http::{Method, Request, Response, StatusCode};
+use http::{Method, Request, Response};
 use kube::client::{Body, UpgradeConnectionError};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -53,22 +53,17 @@ impl RetryPolicy {
     }
 }
 
-/// How a request was answered.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Reply {
-    Status(u16),
-    /// No answer.
-    Nothing,
-}
+/// The status code of the answer to a request; `None` if there was no answer.
+type Reply = Option<u16>;
 
 /// Returns the key under which a throttled or failed request is counted in `RetryStats`. Returns `None` for any other
 /// reply, including the 429 with which a PodDisruptionBudget refuses an eviction.
 fn counted_as(path: &str, reply: Reply) -> Option<String> {
     match reply {
-        Reply::Nothing => Some("no answer".to_owned()),
-        Reply::Status(429) if path.ends_with("/eviction") => None,
-        Reply::Status(code) if code == 429 || code >= 500 => Some(code.to_string()),
-        Reply::Status(_) => None,
+        None => Some("no answer".to_owned()),
+        Some(429) if path.ends_with("/eviction") => None,
+        Some(code) if code == 429 || code >= 500 => Some(code.to_string()),
+        Some(_) => None,
     }
 }
 
@@ -88,7 +83,7 @@ fn pause(
     retries_so_far: u32,
 ) -> Option<Duration> {
     counted_as(path, reply)?;
-    let was_throttled = reply == Reply::Status(429);
+    let was_throttled = reply == Some(429);
     if retries_so_far >= MAX_RETRIES || !(was_throttled || may_be_repeated(method, path)) {
         return None;
     }
@@ -156,12 +151,12 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
         result: &mut Result<Response<B>, BoxError>,
     ) -> Option<Self::Future> {
         let (reply, retry_after) = match result {
-            Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), retry_after_header(response)),
-            Err(_) => (Reply::Nothing, None),
+            Ok(response) => (Some(response.status().as_u16()), retry_after_header(response)),
+            Err(_) => (None, None),
         };
         let method = request.method();
         let path = request.uri().path();
-        if reply == Reply::Status(403) {
+        if reply == Some(403) {
             tracing::debug!(%method, path, "not allowed");
         }
         if let Some(what) = counted_as(path, reply) {
@@ -186,7 +181,6 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Reply::{Nothing, Status};
     use std::sync::atomic::{AtomicU32, Ordering};
     use tower::{ServiceBuilder, ServiceExt};
 
@@ -195,18 +189,18 @@ mod tests {
     #[test]
     fn idempotent_and_throttled_requests_are_retried() {
         for (method, path, reply, is_repeated) in [
-            (Method::GET, PODS, Status(200), false),
-            (Method::GET, PODS, Status(404), false),
-            (Method::GET, PODS, Status(503), true),
-            (Method::GET, PODS, Nothing, true),
-            (Method::PATCH, PODS, Status(500), true),
-            (Method::POST, PODS, Status(500), false),
-            (Method::POST, PODS, Nothing, false),
-            (Method::POST, PODS, Status(429), true),
-            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Status(500), false),
-            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Status(429), true),
-            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Status(429), false),
-            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Status(500), false),
+            (Method::GET, PODS, Some(200), false),
+            (Method::GET, PODS, Some(404), false),
+            (Method::GET, PODS, Some(503), true),
+            (Method::GET, PODS, None, true),
+            (Method::PATCH, PODS, Some(500), true),
+            (Method::POST, PODS, Some(500), false),
+            (Method::POST, PODS, None, false),
+            (Method::POST, PODS, Some(429), true),
+            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Some(500), false),
+            (Method::GET, "/api/v1/namespaces/n/pods/p/exec", Some(429), true),
+            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Some(429), false),
+            (Method::POST, "/api/v1/namespaces/n/pods/p/eviction", Some(500), false),
         ] {
             assert_eq!(pause(&method, path, reply, None, 0).is_some(), is_repeated, "{method} {path} {reply:?}");
         }
@@ -214,7 +208,7 @@ mod tests {
 
     #[test]
     fn backoff_grows_honours_retry_after_and_is_bounded() {
-        let after = |retry_after, retries_so_far| pause(&Method::GET, PODS, Status(429), retry_after, retries_so_far);
+        let after = |retry_after, retries_so_far| pause(&Method::GET, PODS, Some(429), retry_after, retries_so_far);
         assert_eq!(after(None, 0), Some(Duration::from_millis(100)));
         assert_eq!(after(None, 3), Some(Duration::from_millis(800)));
         assert_eq!(after(Some(Duration::from_secs(2)), 0), Some(Duration::from_secs(2)));

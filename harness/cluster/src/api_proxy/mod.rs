@@ -110,22 +110,10 @@ impl<'a> Proxy<'a> {
     /// # Errors
     /// The work fails, or no connection can be accepted.
     pub async fn serving<T>(&self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let serve = accept(&self.listener, |stream| self.serve_connection(stream));
         tokio::select! {
             done = work => done,
-            error = self.serve() => Err(error).with_context(|| "the proxy for the API has stopped"),
-        }
-    }
-
-    async fn serve(&self) -> std::io::Error {
-        let mut connections = FuturesUnordered::new();
-        loop {
-            tokio::select! {
-                accepted = self.listener.accept() => match accepted {
-                    Ok((stream, _)) => connections.push(self.serve_connection(stream)),
-                    Err(error) => return error,
-                },
-                Some(()) = connections.next() => {}
-            }
+            error = serve => Err(error).with_context(|| "the proxy for the API has stopped"),
         }
     }
 
@@ -186,6 +174,20 @@ impl<'a> Proxy<'a> {
             }
             response
         }))
+    }
+}
+
+/// Serves connections concurrently until accepting one fails, and returns that error.
+pub async fn accept<F: Future<Output = ()>>(listener: &TcpListener, serve: impl Fn(TcpStream) -> F) -> std::io::Error {
+    let mut connections = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            accepted = listener.accept() => match accepted {
+                Ok((stream, _)) => connections.push(serve(stream)),
+                Err(error) => return error,
+            },
+            Some(()) = connections.next() => {}
+        }
     }
 }
 

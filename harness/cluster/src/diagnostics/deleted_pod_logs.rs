@@ -6,7 +6,7 @@ use super::sink::{Keep, truncate};
 use crate::access::Access;
 use crate::exec::{self, ContainerRef};
 use gauntlet_recording::Redactor;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::path::Path;
 
@@ -17,9 +17,9 @@ pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
     let mut bytes_written = 0;
-    for container in logs::started(pod) {
-        let place = ContainerRef { namespace: &namespace, pod: &name, container: &container };
-        let file = directory.join(file_name(pod, &container));
+    for ContainerStatus { name: container, .. } in Vec::from_iter(logs::started(pod)) {
+        let place = ContainerRef { namespace: &namespace, pod: &name, container };
+        let file = directory.join(file_name(pod, container));
         // Read the whole log of the current instance, not that of the previous one.
         let text = match exec::logs(access, place, false, None).await {
             Ok(text) => text,
@@ -45,7 +45,7 @@ pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &
 pub fn discard_logs(pod: &Pod, directory: &Path) {
     for container in logs::started(pod) {
         // Most pods have no such file.
-        let _ = std::fs::remove_file(directory.join(file_name(pod, &container)));
+        let _ = std::fs::remove_file(directory.join(file_name(pod, &container.name)));
     }
 }
 

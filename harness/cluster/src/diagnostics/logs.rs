@@ -4,7 +4,7 @@
 use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};
 use crate::exec::{self, ContainerRef};
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 
 /// Returns one task for each log to save. The logs of unready containers come first.
@@ -16,23 +16,17 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
             sink.missing(format!("no log of {namespace}/{pod}/{container}"), format!("it never started ({why})"));
         }
     }
-    let mut all_containers: Vec<(bool, String, String, Container)> = Vec::new();
-    for pod in pods {
-        let place = (pod.namespace().unwrap_or_default(), pod.name_any());
-        all_containers.extend(
-            containers(pod).into_iter().map(|container| (container.ready, place.0.clone(), place.1.clone(), container)),
-        );
-    }
-    all_containers.sort_by_key(|(ready, ..)| *ready);
-    let instances = all_containers.into_iter().flat_map(|(_, namespace, pod, container)| {
+    let mut all: Vec<(&Pod, &ContainerStatus)> =
+        pods.iter().flat_map(|pod| started(pod).map(move |status| (pod, status))).collect();
+    all.sort_by_key(|(_, status)| status.ready);
+    let mut instances = Vec::new();
+    for (pod, status) in all {
         // `false` stands for the current instance, and `true` for the previous one, which exists only after a restart.
-        let previous = container.restarted.then_some(true);
-        [Some(false), previous]
-            .into_iter()
-            .flatten()
-            .map(move |previous| (namespace.clone(), pod.clone(), container.name.clone(), previous))
-    });
-    let log_tasks = instances.map(|(namespace, pod, container, previous)| {
+        for previous in [false].into_iter().chain((status.restart_count > 0).then_some(true)) {
+            instances.push((pod.namespace().unwrap_or_default(), pod.name_any(), status.name.clone(), previous));
+        }
+    }
+    let log_tasks = instances.into_iter().map(|(namespace, pod, container, previous)| {
         let suffix = if previous { ".previous.log" } else { ".log" };
         let name = format!("logs/{namespace}.{pod}.{container}{suffix}");
         Task::new(name.clone(), async move {
@@ -46,25 +40,9 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
     log_tasks.collect()
 }
 
-struct Container {
-    name: String,
-    restarted: bool,
-    ready: bool,
-}
-
 /// The init, regular and ephemeral containers that ever started.
-fn containers(pod: &Pod) -> Vec<Container> {
-    let status = pod.status.clone().unwrap_or_default();
-    let all = [status.init_container_statuses, status.container_statuses, status.ephemeral_container_statuses];
-    let started = all
-        .into_iter()
-        .flatten()
-        .flatten()
-        .filter(|c| c.state.as_ref().is_some_and(|state| state.waiting.is_none()) || c.restart_count > 0);
-    started.map(|c| Container { name: c.name, restarted: c.restart_count > 0, ready: c.ready }).collect()
-}
-
-/// Names of the containers that ever started.
-pub(super) fn started(pod: &Pod) -> Vec<String> {
-    containers(pod).into_iter().map(|container| container.name).collect()
+pub(super) fn started(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
+    let ephemeral = pod.status.iter().flat_map(|status| status.ephemeral_container_statuses.iter().flatten());
+    let all = crate::ready::statuses(pod).chain(ephemeral);
+    all.filter(|status| status.state.as_ref().is_some_and(|state| state.waiting.is_none()) || status.restart_count > 0)
 }

@@ -52,16 +52,7 @@ mod tests {
     use serde_json::{Value, json};
 
     fn pod(phase: &str, state: Option<Value>) -> Pod {
-        let status = |state| {
-            json!([{
-                "name": "db",
-                "state": state,
-                "ready": false,
-                "restartCount": 0,
-                "image": "i",
-                "imageID": "i",
-            }])
-        };
+        let status = |state| json!([{"name": "db", "state": state}]);
         let pod = json!({"metadata": {"name": "db-0"}, "spec": {"containers": [{"name": "db"}]},
             "status": {"phase": phase, "containerStatuses": state.map(status)}});
         serde_json::from_value(pod).unwrap()

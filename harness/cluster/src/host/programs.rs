@@ -260,10 +260,11 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    const CORDUM: &str = include_str!("../../../../scenarios/systems/cordum/system.yaml");
+
     #[test]
     fn a_system_needs_the_programs_of_its_stores_once() {
-        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-        let mut contract = Contract::parse("c", text).unwrap();
+        let mut contract = Contract::parse("c", CORDUM).unwrap();
         for store in &mut contract.stores {
             let is_redis = store.name.as_str().contains("redis");
             store.kind.image = if is_redis { "redis" } else { "nats" };
@@ -305,8 +306,7 @@ mod tests {
 
     #[test]
     fn the_nearest_program_is_for_clusters_that_cannot_pull_the_image() {
-        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-        let mut contract = Contract::parse("c", text).unwrap();
+        let mut contract = Contract::parse("c", CORDUM).unwrap();
         contract.images[0].nearest = Some(NearestProgram::RedisForDragonfly);
         let pulled = with_pulled(contract);
         assert_eq!((&pulled.images[0].runs, pulled.images[0].stub()), (&ImageSource::Program, None));
@@ -332,8 +332,7 @@ mod tests {
 
     #[test]
     fn a_tool_is_needed_only_if_a_scenario_or_the_deployment_runs_it() {
-        let text = include_str!("../../../../scenarios/systems/cordum/system.yaml");
-        let contract = Contract::parse("c", text).unwrap();
+        let contract = Contract::parse("c", CORDUM).unwrap();
         for (tools, image, expected) in [
             (&[][..], "shop/web:1", [false, false]),
             (&[Tool::Prometheus], "shop/web:1", [true, false]),

@@ -113,9 +113,7 @@ impl NodeAgents {
             })
         };
         inner.view.until("the agents on the nodes to run", within, &Logged, all_agents_run).await?;
-        for answer in inner.request_all(&Request::Renew).await {
-            answer?;
-        }
+        inner.request_all(&Request::Renew).await?;
         Ok(agents)
     }
 
@@ -256,13 +254,7 @@ impl Traffic for NodeAgents {
         let request = restore(id);
         let Some(active_fault) = active.get(id) else {
             // An earlier Gauntlet process may have injected the fault.
-            return self
-                .inner
-                .request_all(&request)
-                .await
-                .into_iter()
-                .collect::<Result<Vec<Response>, Error>>()
-                .map(drop);
+            return self.inner.request_all(&request).await;
         };
         let nodes: Vec<String> = active_fault.sent.keys().cloned().collect();
         let responses = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
@@ -275,7 +267,7 @@ impl Traffic for NodeAgents {
     async fn counters(&self, id: &str) -> Result<Counters, Error> {
         let active = self.inner.active.lock().await;
         let active_fault = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
-        let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
+        let mut sum = Counters::default();
         for (node, rules) in &active_fault.sent {
             if rules.is_empty() {
                 continue;
@@ -309,9 +301,12 @@ impl Inner {
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
 
-    async fn request_all(&self, request: &Request) -> Vec<Result<Response, Error>> {
+    async fn request_all(&self, request: &Request) -> Result<(), Error> {
         let nodes: Vec<String> = self.agents().into_keys().collect();
-        join_all(nodes.iter().map(|node| self.request(node, request))).await
+        join_all(nodes.iter().map(|node| self.request(node, request)))
+            .await
+            .into_iter()
+            .try_for_each(|answer| answer.map(drop))
     }
 
     /// Returns the name of the running agent pod on each node, by node name.

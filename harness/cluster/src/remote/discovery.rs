@@ -35,21 +35,15 @@ where
         Ok(list) => {
             let is_default =
                 |class: &K| class.annotations().get(default_annotation).is_some_and(|value| value == "true");
-            named(list.items.iter().map(|class| ClassEntry { name: class.name_any(), is_default: is_default(class) }))
+            named(list.items.iter().map(|class| (class.name_any(), is_default(class))))
         }
         Err(error) => format!("query failed: {}", error_message(&error)),
     }
 }
 
-/// A StorageClass or an IngressClass.
-struct ClassEntry {
-    name: String,
-    is_default: bool,
-}
-
-fn named(classes: impl Iterator<Item = ClassEntry>) -> String {
-    let names =
-        classes.map(|ClassEntry { name, is_default }| if is_default { format!("{name} (default)") } else { name });
+/// Lists classes, each given by its name and whether it is the default.
+fn named(classes: impl Iterator<Item = (String, bool)>) -> String {
+    let names = classes.map(|(name, is_default)| if is_default { format!("{name} (default)") } else { name });
     match names.collect::<Vec<String>>() {
         names if names.is_empty() => "none".to_owned(),
         names => names.join(", "),
@@ -63,22 +57,20 @@ const GROUPS: [(&str, &str); 2] =
 async fn served(access: &Access) -> Vec<(String, String)> {
     let groups = access.client.list_api_groups().await;
     let core = access.client.list_core_api_resources("v1").await;
-    let of_groups = GROUPS.map(|(what, group)| {
-        let status = match &groups {
-            Ok(list) => served_or_not(list.groups.iter().any(|served| served.name == group)),
-            Err(error) => format!("query failed: {}", error_message(error)),
-        };
-        (what.to_owned(), status)
-    });
-    let ephemeral = match &core {
-        Ok(list) => served_or_not(list.resources.iter().any(|resource| resource.name == "pods/ephemeralcontainers")),
-        Err(error) => format!("query failed: {}", error_message(error)),
-    };
-    of_groups.into_iter().chain([("ephemeral containers".to_owned(), ephemeral)]).collect()
+    let has_group = |group: &str| groups.as_ref().map(|list| list.groups.iter().any(|served| served.name == group));
+    let ephemeral =
+        core.as_ref().map(|list| list.resources.iter().any(|resource| resource.name == "pods/ephemeralcontainers"));
+    let answers =
+        GROUPS.map(|(what, group)| (what, has_group(group))).into_iter().chain([("ephemeral containers", ephemeral)]);
+    answers.map(|(what, is_served)| (what.to_owned(), served_or_not(is_served))).collect()
 }
 
-fn served_or_not(is_served: bool) -> String {
-    if is_served { "served" } else { "not served" }.to_owned()
+fn served_or_not(is_served: Result<bool, &kube::Error>) -> String {
+    match is_served {
+        Ok(true) => "served".to_owned(),
+        Ok(false) => "not served".to_owned(),
+        Err(error) => format!("query failed: {}", error_message(error)),
+    }
 }
 
 #[cfg(test)]
@@ -89,9 +81,6 @@ mod tests {
     fn classes_are_named_and_the_default_one_is_marked() {
         assert_eq!(named([].into_iter()), "none");
         let classes = [("fast".to_owned(), false), ("standard".to_owned(), true)];
-        assert_eq!(
-            named(classes.into_iter().map(|(name, is_default)| ClassEntry { name, is_default })),
-            "fast, standard (default)"
-        );
+        assert_eq!(named(classes.into_iter()), "fast, standard (default)");
     }
 }

@@ -72,7 +72,7 @@ fn takes_pods(node: &Node) -> bool {
     is_ready(node) && !spec.unschedulable.unwrap_or(false) && !spec.taints.iter().flatten().any(repels_pods)
 }
 
-fn is_ready(node: &Node) -> bool {
+pub(crate) fn is_ready(node: &Node) -> bool {
     let mut conditions = node.status.iter().flat_map(|status| status.conditions.iter().flatten());
     conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }

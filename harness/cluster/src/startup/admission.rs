@@ -3,7 +3,7 @@
 
 use super::problems::Problem;
 use crate::provider::Cluster;
-use crate::ready::statuses;
+use crate::ready::{last_termination, statuses};
 use crate::view::Snapshot;
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_manifests::selector::matches;
@@ -64,9 +64,7 @@ fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else {
         return false;
     };
-    let mut ends =
-        [&status.state, &status.last_state].into_iter().flatten().filter_map(|state| state.terminated.as_ref());
-    ends.next().is_some_and(|end| {
+    last_termination(status).is_some_and(|end| {
         let after = end.finished_at.as_ref().and_then(|at| Duration::try_from(at.0.duration_since(first_start)).ok());
         end.exit_code != 0 && !EXTERNAL_EXIT_CODES.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)
     })

@@ -2,7 +2,7 @@
 //! in a new pod.
 
 use super::problems::{Problem, WorkloadRef, has_succeeded};
-use crate::ready::{is_finished, statuses};
+use crate::ready::{is_finished, last_termination, statuses};
 use crate::view::Snapshot;
 use gauntlet_checks::startup::StartupCause;
 use kube::ResourceExt;
@@ -12,10 +12,7 @@ impl WorkloadRef {
     pub fn last_crash(&self, snapshot: &Snapshot) -> Option<Problem> {
         let containers = self.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)));
         let ends = containers.filter_map(|(pod, status)| {
-            let end = [&status.state, &status.last_state]
-                .into_iter()
-                .flatten()
-                .find_map(|state| state.terminated.as_ref())?;
+            let end = last_termination(status)?;
             (end.exit_code != 0).then_some((pod, status, end))
         });
         let (pod, status, end) = ends.max_by_key(|(.., end)| end.finished_at.as_ref().map(|at| at.0))?;

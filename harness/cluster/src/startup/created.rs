@@ -91,10 +91,7 @@ impl Search {
         for (group, kind) in KINDS {
             let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind));
             for place in &places {
-                let api: Api<DynamicObject> = match place {
-                    Some(namespace) => Api::namespaced_with(access.client.clone(), namespace, &resource),
-                    None => Api::all_with(access.client.clone(), &resource),
-                };
+                let api = access.dynamic(&resource, place.as_deref());
                 let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
                 let listed = listed.with_context(|| format!("cannot list {}", resource.plural))?;
                 live.extend(

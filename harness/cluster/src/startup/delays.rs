@@ -5,7 +5,7 @@ use super::DNS_CACHED_FOR;
 use super::admission::{first_start, gave_up_early, may_be_too_early};
 use super::problems::Problem;
 use crate::provider::Cluster;
-use crate::ready::statuses;
+use crate::ready::{last_termination, statuses};
 use crate::view::Snapshot;
 use gauntlet_checks::startup::{Delay, DelayKind, StartupCause};
 use gauntlet_findings::duration::micros;
@@ -58,7 +58,7 @@ fn may_cause(delay: &Delay, cause: &StartupCause, is_too_early: bool, retried_fo
 /// The time from the pod's creation to the last failed attempt of a container that was restarted.
 fn retried_for(pod: &Pod, container: &str) -> Option<Duration> {
     let status = statuses(pod).find(|status| status.name == container && status.restart_count > 0)?;
-    let end = [&status.state, &status.last_state].into_iter().flatten().find_map(|state| state.terminated.as_ref())?;
+    let end = last_termination(status)?;
     Duration::try_from(end.started_at.as_ref()?.0.duration_since(pod.metadata.creation_timestamp.as_ref()?.0)).ok()
 }
 

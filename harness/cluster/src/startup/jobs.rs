@@ -142,9 +142,9 @@ mod tests {
     use super::super::{Existing, Startup, unready};
     use super::*;
     use crate::ready::now;
+    use crate::startup::fixtures::{self, job_pod, shared};
     use gauntlet_checks::startup::StartupCause;
     use serde_json::{Value, json};
-    use std::sync::Arc;
 
     /// Builds a snapshot of a job with one pod. Each container is given as its name, its command, and `true` if it is
     /// running or `false` if it has ended.
@@ -160,18 +160,11 @@ mod tests {
             json!({"name": name, "image": "", "imageID": "", "ready": runs, "restartCount": 0, "state": state})
         };
         let statuses: Vec<Value> = containers.iter().map(status).collect();
-        let owner = json!({"apiVersion": "batch/v1", "kind": "Job", "name": "migrate", "uid": "u"});
         let is_ready = containers.iter().all(|(.., runs)| *runs);
-        let ready = json!({"type": "Ready", "status": if is_ready { "True" } else { "False" }});
-        let pod = json!({"metadata": {"name": "migrate-a", "namespace": "shop", "ownerReferences": [owner]},
-            "spec": {"containers": specs},
-            "status": {"phase": "Running", "conditions": [ready], "containerStatuses": statuses}});
+        let pod =
+            job_pod("migrate-a", json!({"containers": specs}), fixtures::status(Some("Running"), is_ready, &statuses));
         let job = json!({"metadata": {"name": "migrate", "namespace": "shop"}});
-        Snapshot {
-            jobs: vec![Arc::new(serde_json::from_value(job).unwrap())],
-            pods: vec![Arc::new(serde_json::from_value(pod).unwrap())],
-            ..Snapshot::default()
-        }
+        Snapshot { jobs: vec![shared(job)], pods: vec![pod], ..Snapshot::default() }
     }
 
     #[test]
@@ -226,8 +219,7 @@ mod tests {
             let conditions = json!([{"type": kind, "status": status}]);
             let job =
                 json!({"metadata": {"name": "migrate", "namespace": "shop"}, "status": {"conditions": conditions}});
-            let jobs = vec![Arc::new(serde_json::from_value(job).unwrap())];
-            let snapshot = Snapshot { jobs, ..Snapshot::default() };
+            let snapshot = Snapshot { jobs: vec![shared(job)], ..Snapshot::default() };
             assert_eq!(workload.has_failed(&snapshot), expected, "{workload:?} {kind} {status}");
         }
     }

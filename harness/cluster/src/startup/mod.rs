@@ -316,4 +316,6 @@ fn key_of(problem: &Problem) -> Key {
 }
 
 #[cfg(test)]
+mod fixtures;
+#[cfg(test)]
 mod tests;

@@ -94,11 +94,7 @@ impl Existing {
     async fn add(&mut self, access: &Access, kind: &ApiResource, places: Vec<Option<&str>>) {
         let mut found = Vec::new();
         for place in places {
-            let api: Api<DynamicObject> = match place {
-                Some(namespace) => Api::namespaced_with(access.client.clone(), namespace, kind),
-                None => Api::all_with(access.client.clone(), kind),
-            };
-            match api.list(&ListParams::default()).await {
+            match access.dynamic(kind, place).list(&ListParams::default()).await {
                 Ok(list) => found.extend(list.items),
                 Err(error) => return tracing::debug!(%error, kind = kind.kind, "cannot be listed"),
             }

@@ -62,12 +62,13 @@ fn describe_unready(workload: &WorkloadRef, snapshot: &Snapshot) -> String {
 mod tests {
     use super::*;
     use crate::ready::now;
+    use crate::startup::fixtures::{container, replica, status};
     use serde_json::{Value, json};
     use std::sync::Arc;
 
     fn deployment_of(name: &str, wanted: i32, ready: i32, observed: i64) -> Value {
         json!({
-            "metadata": {"name": name, "namespace": "cordum", "generation": 2},
+            "metadata": {"name": name, "namespace": "shop", "generation": 2},
             "spec": {"replicas": wanted, "selector": {}, "template": {}},
             "status": {
                 "observedGeneration": observed,
@@ -79,16 +80,11 @@ mod tests {
     }
 
     fn ready_pod(name: &str) -> Arc<Pod> {
-        let set = "cordum-api-gateway-5d";
-        let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": set, "uid": "u"});
-        let metadata = json!({"name": format!("{set}-{name}"), "namespace": "cordum", "ownerReferences": [owner],
-            "labels": {"pod-template-hash": "5d"}});
-        let status = json!({"conditions": [{"type": "Ready", "status": "True"}]});
-        Arc::new(serde_json::from_value(json!({"metadata": metadata, "status": status})).unwrap())
+        replica(name, "cordum-api-gateway", "5d", Value::Null, status(None, true, &[]))
     }
 
     fn lack_of_gateway(object: Value) -> Option<String> {
-        let gateway = WorkloadRef::new("Deployment", "cordum", "cordum-api-gateway");
+        let gateway = WorkloadRef::new("Deployment", "shop", "cordum-api-gateway");
         let deployments = vec![Arc::new(serde_json::from_value(object).unwrap())];
         let snapshot = Snapshot { deployments, pods: vec![ready_pod("a"), ready_pod("b")], ..Snapshot::default() };
         unmet_conditions(&[gateway], &snapshot, now()).pop()
@@ -124,15 +120,9 @@ mod tests {
     #[test]
     fn a_container_without_a_readiness_probe_has_to_run_for_a_while() {
         let pod = |probe: Value| {
-            let state = json!({"running": {"startedAt": "2026-01-01T00:00:10Z"}});
-            let status =
-                json!({"name": "main", "image": "i", "imageID": "", "ready": false, "restartCount": 1, "state": state});
-            let pod = json!({
-                "metadata": {"name": "worker-0"},
-                "spec": {"containers": [{"name": "main", "readinessProbe": probe}]},
-                "status": {"containerStatuses": [status]},
-            });
-            serde_json::from_value::<Pod>(pod).unwrap()
+            let running = container(json!({"running": {"startedAt": "2026-01-01T00:00:10Z"}}), false);
+            let spec = json!({"containers": [{"name": "main", "readinessProbe": probe}]});
+            replica("worker-0", "worker", "5d", spec, status(None, false, &[running]))
         };
         let at = |time: &str| time.parse::<Timestamp>().unwrap();
         for (probe, now, expected) in [

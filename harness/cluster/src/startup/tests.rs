@@ -1,5 +1,6 @@
 //! Tests of when a startup problem counts as permanent.
 
+use super::fixtures::{container, job_pod, replica, shared, status};
 use super::standstill::ready_within;
 use super::*;
 use kube::api::DynamicObject;
@@ -17,24 +18,12 @@ fn snapshot(container: &Value, is_db_ready: bool) -> Snapshot {
         let object = json!({"metadata": {"name": name, "namespace": "shop", "generation": 1},
             "spec": {"replicas": 1, "selector": {}, "template": template},
             "status": {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": ready}});
-        Arc::new(serde_json::from_value(object).unwrap())
+        shared(object)
     };
-    let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-5d", "uid": "u"});
-    let metadata =
-        json!({"name": POD, "namespace": "shop", "labels": {"pod-template-hash": "5d"}, "ownerReferences": [owner]});
-    let pod = json!({"metadata": metadata, "spec": {"containers": []}, "status": {"containerStatuses": [container]}});
-    let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "db-5d", "uid": "u"});
-    let metadata = json!({
-        "name": "db-5d-a",
-        "namespace": "shop",
-        "labels": {"pod-template-hash": "5d"},
-        "ownerReferences": [owner],
-    });
-    let ready = json!([{"type": "Ready", "status": if is_db_ready { "True" } else { "False" }}]);
-    let db = json!({"metadata": metadata, "spec": {"containers": []}, "status": {"conditions": ready}});
+    let web = replica(POD, "web", "5d", json!({}), json!({"containerStatuses": [container]}));
+    let db = replica("db-5d-a", "db", "5d", json!({}), status(None, is_db_ready, &[]));
     let deployments = vec![deployment("web", 0), deployment("db", i32::from(is_db_ready))];
-    let pods = [pod, db].map(|pod| Arc::new(serde_json::from_value(pod).unwrap())).into();
-    Snapshot { deployments, pods, ..Snapshot::default() }
+    Snapshot { deployments, pods: vec![web, db], ..Snapshot::default() }
 }
 
 fn waiting(reason: &str, restarts: i32) -> Value {
@@ -159,69 +148,48 @@ fn a_pod_has_the_time_that_its_probes_allow_to_become_ready() {
         ("running", json!({"failureThreshold": 30}), json!({}), 330),
         ("waiting", json!(null), json!({}), 60),
     ] {
-        let container = json!({"name": "main", "startupProbe": startup, "readinessProbe": readiness});
-        let status = json!({"name": "main", "image": "", "imageID": "", "ready": false, "restartCount": 0,
-            "state": {state: {}}});
-        let pod = json!({"metadata": {"name": POD}, "spec": {"containers": [container]},
-            "status": {"containerStatuses": [status]}});
-        let pod: Pod = serde_json::from_value(pod).unwrap();
+        let spec = json!({"containers": [{"name": "main", "startupProbe": startup, "readinessProbe": readiness}]});
+        let pod = replica(POD, "web", "5d", spec, status(None, false, &[container(json!({state: {}}), false)]));
         assert_eq!(ready_within(&pod), seconds(expected), "{state} {startup} {readiness}");
     }
 }
 
+/// The stalled workloads at each of the `looks` at a running container. A look has its time in seconds, and the restart
+/// count.
+fn stalled<const N: usize>(mut startup: Startup, looks: [(u64, i32); N]) -> [Vec<Problem>; N] {
+    let start = Instant::now();
+    looks.map(|(at, restarts)| {
+        let snapshot = snapshot(&running(restarts), true);
+        startup.stalled_problems(start + seconds(at), &both(), &snapshot, &Existing::default())
+    })
+}
+
 #[test]
 fn not_ready_reports_the_time_since_the_start() {
-    let workloads = both();
-    let start = Instant::now();
-    let mut startup = Startup::new(true, seconds(300));
-    let mut look = |at, restarts| {
-        startup.stalled_problems(
-            start + seconds(at),
-            &workloads,
-            &snapshot(&running(restarts), true),
-            &Existing::default(),
-        )
-    };
-    assert!(look(0, 0).is_empty() && look(50, 1).is_empty());
-    let found = look(110, 1);
+    let [first, second, found] = stalled(Startup::new(true, seconds(300)), [(0, 0), (50, 1), (110, 1)]);
+    assert!(first.is_empty() && second.is_empty());
     assert!(matches!(found[0].cause, StartupCause::NotReady { after_us: 110_000_000, .. }), "{found:?}");
 }
 
 #[test]
 fn on_a_simulated_cluster_a_probe_has_a_minute_to_succeed() {
-    let is_found = |is_simulated, looks: &[(u64, i32)]| {
-        let workloads = both();
-        let start = Instant::now();
-        let mut startup = Startup::new(is_simulated, seconds(300));
-        let found = looks.iter().map(|(at, restarts)| {
-            startup.stalled_problems(
-                start + seconds(*at),
-                &workloads,
-                &snapshot(&running(*restarts), true),
-                &Existing::default(),
-            )
-        });
-        let found = found.last().unwrap();
-        found.iter().map(|problem| problem.workload.name.clone()).collect::<Vec<_>>()
-    };
-    assert_eq!(is_found(true, &[(0, 0), (59, 0)]), Vec::<String>::new());
-    assert_eq!(is_found(true, &[(0, 0), (60, 0)]), ["web"]);
-    assert_eq!(is_found(true, &[(0, 0), (59, 1), (60, 1)]), Vec::<String>::new());
+    let startup = |is_simulated| Startup::new(is_simulated, seconds(300));
+    assert_eq!(stalled(startup(true), [(0, 0), (59, 0)])[1], []);
+    let [_, found] = stalled(startup(true), [(0, 0), (60, 0)]);
+    assert_eq!(found.iter().map(|problem| &problem.workload.name).collect::<Vec<_>>(), ["web"]);
+    assert_eq!(stalled(startup(true), [(0, 0), (59, 1), (60, 1)])[2], []);
     // Programs that were pulled may take long to start.
-    assert_eq!(is_found(false, &[(0, 0), (250, 0)]), Vec::<String>::new());
+    assert_eq!(stalled(startup(false), [(0, 0), (250, 0)])[1], []);
 }
 
 #[test]
 fn an_unknown_program_may_take_minutes_to_start() {
-    let running = running(0);
     let workloads = both();
     let start = Instant::now();
     let none = Existing::default();
-    let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
-    for at in [0, 250] {
-        assert!(startup.stalled_problems(start + seconds(at), &workloads, &snapshot(&running, true), &none).is_empty());
-    }
-    let mut startup = Startup::new(true, seconds(300)).with_unknown_programs(true);
+    let new = || Startup::new(true, seconds(300)).with_unknown_programs(true);
+    assert_eq!(stalled(new(), [(0, 0), (250, 0)]).concat(), []);
+    let mut startup = new();
     for (at, restarts, is_certain) in [(0, 1, false), (80, 3, false), (150, 4, true)] {
         let snapshot = snapshot(&waiting("CrashLoopBackOff", restarts), false);
         let certain = startup.permanent_problems(
@@ -288,7 +256,7 @@ fn a_volume_that_is_still_to_come_from_a_driver_names_it() {
         existing.insert("PersistentVolumeClaim", &[object("PersistentVolumeClaim", "data", Some("shop"), pvc)]);
         let pod =
             json!({"metadata": {"name": "db", "namespace": "shop"}, "spec": {"containers": [], "volumes": [volume]}});
-        let snapshot = Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
+        let snapshot = Snapshot { pods: vec![shared(pod)], ..Snapshot::default() };
         let workloads = [WorkloadRef::new("Pod", "shop", "db")];
         let found = awaited_driver(&workloads, &snapshot, &existing).map(|(_, driver)| driver);
         assert_eq!(found.as_deref(), expected, "{volume} {provisioner} {phase} {announced}");
@@ -322,8 +290,7 @@ fn a_registry_may_have_a_short_outage_but_a_simulated_cluster_has_none_and_an_in
 
 #[test]
 fn an_unready_workload_is_reported_with_its_probe_failure() {
-    let running = json!({"name": "main", "image": "i", "imageID": "", "ready": false, "restartCount": 0,
-        "state": {"running": {}}});
+    let running = container(json!({"running": {}}), false);
     let event = json!({"metadata": {"name": "e"}, "reason": "Unhealthy", "message": "Readiness probe failed: refused",
         "involvedObject": {"kind": "Pod", "namespace": "shop", "name": POD}});
     let mut existing = Existing::default();
@@ -338,7 +305,7 @@ fn an_unready_workload_is_reported_with_its_probe_failure() {
 #[test]
 fn a_job_whose_pods_are_refused_is_known_by_its_events() {
     let job = json!({"metadata": {"name": "migrate", "namespace": "shop"}, "spec": {"template": {}}});
-    let snapshot = Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], ..Snapshot::default() };
+    let snapshot = Snapshot { jobs: vec![shared(job)], ..Snapshot::default() };
     let event = json!({"metadata": {"name": "e"}, "reason": "FailedCreate", "message": "violates PodSecurity",
         "involvedObject": {"kind": "Job", "namespace": "shop", "name": "migrate"}});
     let mut existing = Existing::default();
@@ -354,12 +321,8 @@ fn a_job_whose_pods_are_refused_is_known_by_its_events() {
 #[test]
 fn a_failed_job_names_the_container_that_failed_last() {
     let pod = |name: &str, code: i32, at: &str| {
-        let owner = json!({"apiVersion": "batch/v1", "kind": "Job", "name": "migrate", "uid": "u"});
-        let status = json!({"name": "main", "image": "", "imageID": "", "ready": false, "restartCount": 0,
-            "state": {"terminated": {"exitCode": code, "finishedAt": at}}});
-        let pod = json!({"metadata": {"name": name, "namespace": "shop", "ownerReferences": [owner]},
-            "status": {"phase": "Failed", "containerStatuses": [status]}});
-        Arc::new(serde_json::from_value(pod).unwrap())
+        let end = container(json!({"terminated": {"exitCode": code, "finishedAt": at}}), false);
+        job_pod(name, Value::Null, status(Some("Failed"), false, &[end]))
     };
     let condition = json!({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"});
     let job = json!({"metadata": {"name": "migrate", "namespace": "shop"}, "status": {"conditions": [condition]}});
@@ -368,7 +331,7 @@ fn a_failed_job_names_the_container_that_failed_last() {
         pod("last", 1, "2026-01-01T00:00:09Z"),
         pod("between", 1, "2026-01-01T00:00:05Z"),
     ];
-    let snapshot = Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], pods, ..Snapshot::default() };
+    let snapshot = Snapshot { jobs: vec![shared(job)], pods, ..Snapshot::default() };
     let found = problems(&[WorkloadRef::new("Job", "shop", "migrate")], &snapshot, &Existing::default());
     let places: Vec<_> = found.iter().map(|problem| (problem.pod.as_deref(), problem.container.as_deref())).collect();
     assert_eq!(places, [(Some("last"), Some("main"))]);
@@ -387,15 +350,8 @@ enum Migration {
 /// Adds the job and its pods.
 fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
     let pod = |number: u8, phase: &str, state: Value| {
-        let owner = json!({"apiVersion": "batch/v1", "kind": "Job", "name": "migrate", "uid": "u"});
-        let status =
-            json!({"name": "main", "image": "", "imageID": "", "ready": true, "restartCount": 0, "state": state});
-        let ready = json!({"type": "Ready", "status": if phase == "Running" { "True" } else { "False" }});
-        let pod = json!({
-            "metadata": {"name": format!("migrate-{number}"), "namespace": "shop", "ownerReferences": [owner]},
-            "status": {"phase": phase, "conditions": [ready], "containerStatuses": [status]},
-        });
-        Arc::new(serde_json::from_value::<Pod>(pod).unwrap())
+        let status = status(Some(phase), phase == "Running", &[container(state, true)]);
+        job_pod(&format!("migrate-{number}"), Value::Null, status)
     };
     let mut job = json!({"metadata": {"name": "migrate", "namespace": "shop"}});
     match migration {
@@ -406,7 +362,7 @@ fn with_migration(mut snapshot: Snapshot, migration: Migration) -> Snapshot {
         })),
         Migration::Complete => job["status"] = json!({"conditions": [{"type": "Complete", "status": "True"}]}),
     }
-    snapshot.jobs.push(Arc::new(serde_json::from_value(job).unwrap()));
+    snapshot.jobs.push(shared(job));
     snapshot
 }
 

@@ -42,23 +42,14 @@ fn node(pod: &Pod) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::startup::fixtures::{container, replica, status};
     use serde_json::{Value, json};
     use std::sync::Arc;
 
     fn pod(name: &str, revision: &str, node: &str, state: &Value, is_ready: bool) -> Arc<Pod> {
-        let owner =
-            json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": format!("web-{revision}"), "uid": "u"});
-        let volume = json!({"name": "v", "persistentVolumeClaim": {"claimName": "data"}});
-        let status =
-            json!({"name": "main", "image": "", "imageID": "", "ready": is_ready, "restartCount": 0, "state": state});
-        let ready = json!({"type": "Ready", "status": if is_ready { "True" } else { "False" }});
-        let labels = json!({REVISION: revision});
-        let pod = json!({
-            "metadata": {"name": name, "namespace": "shop", "labels": labels, "ownerReferences": [owner]},
-            "spec": {"containers": [], "nodeName": node, "volumes": [volume]},
-            "status": {"conditions": [ready], "containerStatuses": [status]},
-        });
-        Arc::new(serde_json::from_value(pod).unwrap())
+        let spec =
+            json!({"nodeName": node, "volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "data"}}]});
+        replica(name, "web", revision, spec, status(None, is_ready, &[container(state.clone(), is_ready)]))
     }
 
     fn existing(mode: &str, has_event: bool) -> Existing {

@@ -297,7 +297,7 @@ impl Cluster for Running {
     }
 
     async fn files(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<ContainerFile>, Error> {
-        let id = ContainerId { namespace: namespace.to_owned(), pod: pod.to_owned(), container: container.to_owned() };
+        let id = container_id(namespace, pod, container);
         let files = with_timeout(format!("cannot list the files of {pod}"), self.admin().written_files(id)).await?;
         Ok(files
             .into_iter()

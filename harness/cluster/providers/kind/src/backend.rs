@@ -1,8 +1,9 @@
 //! The capabilities of a running kind cluster, implemented through Docker.
 
 use crate::api_servers::ApiServers;
+use crate::outage::Outages;
 use crate::pod_metrics::PodMetrics;
-use crate::{Kind, cluster_name, ingress, outage};
+use crate::{Kind, cluster_name, containers, ingress};
 use async_trait::async_trait;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::provider::Provider;
@@ -10,12 +11,11 @@ use gauntlet_cluster::provider::beyond_api::{ApiLifecycle, NodeLifecycle, PodLoa
 use gauntlet_cluster::remote::ClusterBackend;
 use gauntlet_findings::Error;
 use gauntlet_model::Capability;
-use std::path::PathBuf;
 
 /// The backend of a kind cluster.
 pub(crate) struct KindBackend {
     pub provider: Kind,
-    pub docker: PathBuf,
+    pub outages: Outages,
     pub api_servers: ApiServers,
     pub pod_metrics: PodMetrics,
 }
@@ -28,7 +28,7 @@ impl ClusterBackend for KindBackend {
     }
 
     fn node_lifecycle(&self) -> Option<&dyn NodeLifecycle> {
-        Some(self)
+        Some(&self.outages)
     }
 
     fn pod_load(&self) -> Option<&dyn PodLoad> {
@@ -44,32 +44,13 @@ impl ClusterBackend for KindBackend {
     }
 
     async fn remarks(&self, id: &str) -> Vec<String> {
-        match ingress::remark(&self.docker, &cluster_name(id)).await {
-            Ok(remark) => remark.into_iter().collect(),
+        match containers::ports(&self.outages.docker, &cluster_name(id)).await {
+            Ok(ports) => ingress::describe(&ports).into_iter().collect(),
             Err(error) => vec![format!("cannot determine the ingress address: {error}")],
         }
     }
 
     async fn shutdown(&self, _: &Access, id: &str) -> Result<(), Error> {
         self.provider.discard(id).await
-    }
-}
-
-#[async_trait]
-impl NodeLifecycle for KindBackend {
-    async fn stop(&self, node: &str) -> Result<(), Error> {
-        outage::stop(&self.docker, node).await
-    }
-
-    async fn freeze(&self, node: &str) -> Result<(), Error> {
-        outage::freeze(&self.docker, node).await
-    }
-
-    async fn disconnect(&self, node: &str) -> Result<(), Error> {
-        outage::disconnect(&self.docker, node).await
-    }
-
-    async fn bring_back(&self, node: &str) -> Result<(), Error> {
-        outage::restore(&self.docker, node).await
     }
 }

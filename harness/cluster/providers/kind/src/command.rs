@@ -88,14 +88,15 @@ impl Call {
         let mut ended = pin!(child.wait_with_output());
         // `group` is declared after `ended`, so it is dropped first. The child has then not been reaped yet, so its PID
         // cannot have been reused.
-        let mut group = Group::from_leader(leader);
+        let mut group = Group(leader.map(|leader| Pid::from_raw(leader.cast_signed())));
         let output = match tokio::time::timeout(within, ended.as_mut()).await {
             Err(_) => {
                 return Err(Error::harness(format!("{command_line} did not exit within {}", HumanDuration(within))));
             }
             Ok(output) => output.with_context(|| format!("cannot wait for {command_line}"))?,
         };
-        group.disarm();
+        // The leader has exited, so the group must not be killed.
+        group.0.take();
         if !output.status.success() {
             return Err(Error::harness(format!("{command_line} failed ({}):{}", output.status, output_tail(&output))));
         }
@@ -105,17 +106,6 @@ impl Call {
 
 /// A program's process group; killed on drop.
 struct Group(Option<Pid>);
-
-impl Group {
-    fn from_leader(leader: Option<u32>) -> Self {
-        Self(leader.and_then(|leader| i32::try_from(leader).ok()).map(Pid::from_raw))
-    }
-
-    /// Keeps the group from being killed on drop, since its leader has exited.
-    fn disarm(&mut self) {
-        self.0 = None;
-    }
-}
 
 impl Drop for Group {
     fn drop(&mut self) {
@@ -136,7 +126,7 @@ fn output_tail(output: &Output) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub mod tests {
     use super::*;
 
     fn shell(script: &str, within: Duration) -> Call {
@@ -179,7 +169,7 @@ mod tests {
     }
 
     /// Whether a process is running; a zombie is not.
-    fn runs(process: i32) -> bool {
+    pub fn runs(process: i32) -> bool {
         let status = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
         !matches!(status.rsplit(") ").next().and_then(|rest| rest.chars().next()), None | Some('Z' | 'X'))
     }

@@ -106,6 +106,7 @@ fn has_open(process: Pid, file: &Path) -> bool {
 mod tests {
     use super::*;
     use crate::command::Call;
+    use crate::command::tests::runs;
     use std::path::PathBuf;
 
     /// A timeout long enough for a heavily loaded machine.
@@ -143,8 +144,7 @@ mod tests {
         }
 
         fn runs(&self, who: &str) -> bool {
-            let status = std::fs::read_to_string(format!("/proc/{}/stat", self.read(who))).unwrap_or_default();
-            !matches!(status.rsplit(") ").next().and_then(|rest| rest.chars().next()), None | Some('Z' | 'X'))
+            runs(self.read(who).parse().unwrap())
         }
     }
 

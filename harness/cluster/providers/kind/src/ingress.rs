@@ -1,17 +1,9 @@
 //! Finds the address at which this machine reaches the cluster's ingress controller. The controller's node publishes
 //! ports 80 and 443 on host ports that Docker chooses.
 
-use crate::containers;
-use gauntlet_findings::Error;
-use std::path::Path;
-
-/// A note with the ingress URLs, if a node publishes such ports.
-pub async fn remark(docker: &Path, cluster: &str) -> Result<Option<String>, Error> {
-    Ok(describe(&containers::ports(docker, cluster).await?))
-}
-
-/// Builds the note from lines such as `NODE 127.0.0.1:32768->80/tcp, 127.0.0.1:32769->443/tcp`.
-fn describe(ports: &str) -> Option<String> {
+/// A note with the ingress URLs, if a node publishes such ports. `ports` has lines such as
+/// `NODE 127.0.0.1:32768->80/tcp, 127.0.0.1:32769->443/tcp`.
+pub fn describe(ports: &str) -> Option<String> {
     ports.lines().find_map(|line| {
         let (node, ports) = line.trim().split_once(' ')?;
         let http = published(ports, "80/tcp");

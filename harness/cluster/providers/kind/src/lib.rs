@@ -45,10 +45,9 @@ use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_model::Contract;
 use gauntlet_model::contract::workload::Image;
-use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 use load::Agent;
+use outage::Outages;
 use pod_metrics::PodMetrics;
 use programs::{Programs, Version};
 use record::Record;
@@ -159,7 +158,7 @@ impl Kind {
         }
         for image in self.images(&spec.objects) {
             match load::local(&programs.docker, &image).await {
-                Some(local) => target_nodes.load_image(&image, &local).await?,
+                Some(platform) => target_nodes.load_image(&image, &platform).await?,
                 None => tracing::info!(image, cluster = name, "not in the local engine: left to the nodes to pull"),
             }
         }
@@ -215,14 +214,13 @@ impl Kind {
         access: Access,
         agents: Option<NodeAgents>,
     ) -> Result<RemoteCluster, Error> {
-        let api: Api<Node> = Api::all(access.client.clone());
-        let list = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
-        let nodes = nodes::choose_of_own(&list.items);
+        let list = gauntlet_cluster::nodes::list(&access).await?;
+        let nodes = nodes::choose_of_own(&list);
         let found = discovery::discover(&access, &nodes).await;
-        let control_plane = list.items.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
+        let control_plane = list.iter().filter(|node| node.labels().contains_key(nodes::CONTROL_PLANE));
         let docker = programs.docker.clone();
-        let api_servers =
-            ApiServers { nodes: control_plane.map(ResourceExt::name_any).collect(), docker: docker.clone() };
+        let outages = Outages { docker: docker.clone() };
+        let api_servers = ApiServers { nodes: control_plane.map(ResourceExt::name_any).collect(), docker };
         let pod_metrics = PodMetrics::start(&access, run_of(&id));
         Ok(RemoteCluster {
             id,
@@ -232,7 +230,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { provider: self.clone(), docker, api_servers, pod_metrics }),
+            backend: Box::new(KindBackend { provider: self.clone(), outages, api_servers, pod_metrics }),
         })
     }
 

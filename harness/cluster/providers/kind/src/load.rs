@@ -83,8 +83,8 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The Docker or kind command failed.
-    pub async fn load_image(&self, image: &str, local: &Local) -> Result<(), Error> {
-        let save = save_arguments(local, self.programs.docker_version);
+    pub async fn load_image(&self, image: &str, platform: &str) -> Result<(), Error> {
+        let save = save_arguments(platform, self.programs.docker_version);
         let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([self.scratch]);
         let load = async {
             save.with(["--", image]).run().await?;
@@ -134,26 +134,19 @@ const SAVES_PLATFORMS: Version = (28, 0, 0);
 
 /// The arguments for `docker image save`. If the engine supports it, only the local platform is saved, so that the
 /// archive does not list platforms whose layers are missing.
-fn save_arguments(local: &Local, engine: Version) -> Vec<&str> {
+fn save_arguments(platform: &str, engine: Version) -> Vec<&str> {
     let mut arguments = vec!["image", "save"];
-    if engine >= SAVES_PLATFORMS && !local.platform.is_empty() {
-        arguments.extend(["--platform", &local.platform]);
+    if engine >= SAVES_PLATFORMS && !platform.is_empty() {
+        arguments.extend(["--platform", platform]);
     }
     arguments
 }
 
-/// An image that the local engine has.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Local {
-    /// The image's platform, such as `linux/amd64`.
-    platform: String,
-}
-
-/// Looks an image up in the local engine.
-pub async fn local(docker: &Path, image: &str) -> Option<Local> {
+/// The platform of an image, such as `linux/amd64`, if the local engine has the image.
+pub async fn local(docker: &Path, image: &str) -> Option<String> {
     let format = "{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}}";
     let answer = Call::new(docker, ["image", "inspect", "--format", format, "--", image], ANSWERS_WITHIN).run().await;
-    answer.ok().map(|platform| Local { platform: platform.trim().to_owned() })
+    answer.ok().map(|platform| platform.trim().to_owned())
 }
 
 /// Removes the images that were built for a run.
@@ -212,10 +205,10 @@ mod tests {
 
     #[test]
     fn one_platform_is_saved_alone_where_the_engine_can() {
-        let local = Local { platform: "linux/arm64/v8".to_owned() };
-        assert_eq!(save_arguments(&local, (29, 1, 0)), ["image", "save", "--platform", "linux/arm64/v8"]);
-        assert_eq!(save_arguments(&local, (28, 0, 0)).len(), 4);
-        assert_eq!(save_arguments(&local, (27, 5, 1)), ["image", "save"]);
+        let platform = "linux/arm64/v8";
+        assert_eq!(save_arguments(platform, (29, 1, 0)), ["image", "save", "--platform", "linux/arm64/v8"]);
+        assert_eq!(save_arguments(platform, (28, 0, 0)).len(), 4);
+        assert_eq!(save_arguments(platform, (27, 5, 1)), ["image", "save"]);
     }
 
     #[test]

@@ -4,9 +4,11 @@
 //! inspection decides the result.
 
 use crate::command::Call;
+use async_trait::async_trait;
+use gauntlet_cluster::provider::beyond_api::NodeLifecycle;
 use gauntlet_findings::Error;
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// How long a Docker command on a container may take.
@@ -22,32 +24,38 @@ const CONFIGURED_ADDRESS_FILE: &str = "/kind/old-ipv4";
 /// shares this machine's kernel, which would go on accepting TCP connections for it.
 const DROP_RULE: &str = "PREROUTING -t mangle ! -i lo -m comment --comment gauntlet-freeze -j DROP";
 
-/// Powers a node off, without a graceful shutdown.
-pub async fn stop(docker: &Path, node: &str) -> Result<(), Error> {
-    bring_to(docker, node, Goal::Stopped).await.map(drop)
+/// The nodes of the kind clusters in a Docker engine.
+pub struct Outages {
+    pub docker: PathBuf,
 }
 
-/// Drops the traffic to a node, and suspends all its processes.
-pub async fn freeze(docker: &Path, node: &str) -> Result<(), Error> {
-    bring_to(docker, node, Goal::Frozen).await.map(drop)
-}
-
-/// Disconnects a node from its network. Its processes keep running.
-pub async fn disconnect(docker: &Path, node: &str) -> Result<(), Error> {
-    bring_to(docker, node, Goal::Disconnected).await.map(drop)
-}
-
-/// Restores a node from any outage.
-pub async fn restore(docker: &Path, node: &str) -> Result<(), Error> {
-    let steps = bring_to(docker, node, Goal::Healthy).await?;
-    // A starting node detects an address change by itself.
-    if steps.contains(&Step::Start) {
-        return Ok(());
+#[async_trait]
+impl NodeLifecycle for Outages {
+    async fn stop(&self, node: &str) -> Result<(), Error> {
+        bring_to(&self.docker, node, Goal::Stopped).await.map(drop)
     }
-    // Remove the drop rule even if the node was not paused: Gauntlet may have died between the two steps of a freeze.
-    let accept = format!("! iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -D {DROP_RULE}");
-    run_docker(docker, &["exec", node, "sh", "-c", &accept]).await?;
-    restart_if_address_changed(docker, node, &network()).await
+
+    /// Drops the traffic to a node, and suspends all its processes.
+    async fn freeze(&self, node: &str) -> Result<(), Error> {
+        bring_to(&self.docker, node, Goal::Frozen).await.map(drop)
+    }
+
+    async fn disconnect(&self, node: &str) -> Result<(), Error> {
+        bring_to(&self.docker, node, Goal::Disconnected).await.map(drop)
+    }
+
+    async fn bring_back(&self, node: &str) -> Result<(), Error> {
+        let docker = &self.docker;
+        let steps = bring_to(docker, node, Goal::Healthy).await?;
+        // A starting node detects an address change by itself.
+        if steps.contains(&Step::Start) {
+            return Ok(());
+        }
+        // Remove the drop rule even if the node was not paused: Gauntlet may have died in the middle of a freeze.
+        let accept = format!("! iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -D {DROP_RULE}");
+        run_docker(docker, &["exec", node, "sh", "-c", &accept]).await?;
+        restart_if_address_changed(docker, node, &network()).await
+    }
 }
 
 /// Restarts a node whose IP address has changed. Docker gives a reconnected node any free address, and a kind node

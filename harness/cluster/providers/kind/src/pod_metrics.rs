@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_cluster::provider::beyond_api::PodLoad;
-use gauntlet_cluster::{apply, ready};
+use gauntlet_cluster::{apply, ready, running};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::{quantity, selector};
@@ -178,9 +178,7 @@ impl Load {
 /// Builds the `PodMetrics` object of a pod from the kubelet's statistics. `None` if a container has no statistics yet.
 /// The pod is the object's owner, so the object is deleted with the pod.
 fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
-    let spec = pod.spec.as_ref()?;
-    let is_sidecar = |container: &&Container| container.restart_policy.as_deref() == Some("Always");
-    let containers = spec.containers.iter().chain(spec.init_containers.iter().flatten().filter(is_sidecar));
+    let containers = running::containers_and_sidecars(pod.spec.as_ref()?);
     let usage = |container: &Container| {
         let measured = stats["containers"].as_array()?.iter().find(|usage| usage["name"] == container.name.as_str())?;
         let cpu = simulated(container, "cpu", load.map(|load| load.cpu)).map(|cores| cores * 1e9);

@@ -85,23 +85,17 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
             Ok(Programs { docker, kind, docker_version: engine, versions: versions.into() })
         }
         (docker, kind, kubectl) => {
-            let gaps: Vec<ProgramProblem> = [docker.err(), kind.err(), kubectl.err()].into_iter().flatten().collect();
+            let gaps: Vec<Error> = [docker.err(), kind.err(), kubectl.err()].into_iter().flatten().collect();
             Err(problems_error(&gaps))
         }
     }
 }
 
-/// What is wrong with a program, and what to do about it.
-#[derive(Debug, PartialEq, Eq)]
-struct ProgramProblem {
-    problem: String,
-    remedy: &'static str,
-}
-
-fn problems_error(gaps: &[ProgramProblem]) -> Error {
-    let problems: Vec<&str> = gaps.iter().map(|gap| gap.problem.as_str()).collect();
+/// One error with the messages and the hints of all these errors.
+fn problems_error(gaps: &[Error]) -> Error {
+    let problems: Vec<&str> = gaps.iter().map(|gap| gap.message.as_str()).collect();
     let error = Error::input(format!("cannot create kind clusters on this machine:\n  {}", problems.join("\n  ")));
-    gaps.iter().fold(error, |error, gap| error.hint(gap.remedy))
+    gaps.iter().flat_map(|gap| &gap.hints).fold(error, Error::hint)
 }
 
 /// Finds a program in the directories of `path`, and nowhere else.
@@ -110,8 +104,8 @@ pub(crate) fn on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
 }
 
 /// Locates a program and checks its version.
-async fn locate_and_check(path: &OsStr, needed: &RequiredProgram) -> Result<(PathBuf, Version), ProgramProblem> {
-    let gap = |problem: String| ProgramProblem { problem, remedy: needed.remedy };
+async fn locate_and_check(path: &OsStr, needed: &RequiredProgram) -> Result<(PathBuf, Version), Error> {
+    let gap = |problem: String| Error::input(problem).hint(needed.remedy);
     let program = on_path(path, needed.name).ok_or_else(|| gap(format!("{} is not installed", needed.name)))?;
     let answer = Call::new(&program, needed.arguments, ANSWERS_WITHIN).run().await;
     let text = answer.map_err(|error| gap(error.message))?;
@@ -164,8 +158,8 @@ mod tests {
 
     #[test]
     fn all_problems_are_reported_together_with_remedies() {
-        let gaps = ["docker is not installed", "kind is not installed"]
-            .map(|problem| ProgramProblem { problem: problem.to_owned(), remedy: "get it" });
+        let gaps =
+            ["docker is not installed", "kind is not installed"].map(|problem| Error::input(problem).hint("get it"));
         let problems_error = problems_error(&gaps);
         assert!(
             problems_error.message.ends_with("docker is not installed\n  kind is not installed"),

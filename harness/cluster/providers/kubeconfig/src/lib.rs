@@ -13,15 +13,11 @@ use async_trait::async_trait;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::node_agent::{self, NodeAgents};
 use gauntlet_cluster::provider::{Cluster, ClusterSpec, Provider, run_of};
-use gauntlet_cluster::remote::nodes::{self, Nodes};
-use gauntlet_cluster::remote::{ClusterBackend, RemoteCluster, discovery};
+use gauntlet_cluster::remote::{ClusterBackend, RemoteCluster, discovery, nodes};
 use gauntlet_cluster::{images, ownership};
 use gauntlet_findings::Error;
-use gauntlet_findings::error::WithContext;
 use gauntlet_model::contract::workload::Image;
 use gauntlet_model::{Capability, Contract};
-use k8s_openapi::api::core::v1::Node;
-use kube::api::{Api, ListParams};
 use permissions::Denials;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,12 +69,6 @@ impl Kubeconfig {
         format!("gauntlet clean --cluster kubeconfig --context {}{file}", self.context)
     }
 
-    async fn nodes(access: &Access) -> Result<Nodes, Error> {
-        let api: Api<Node> = Api::all(access.client.clone());
-        let list = api.list(&ListParams::default()).await.with_context(|| "cannot list the cluster's nodes")?;
-        Ok(nodes::choose(&list.items))
-    }
-
     async fn running(
         &self,
         id: String,
@@ -86,7 +76,7 @@ impl Kubeconfig {
         agents: Option<NodeAgents>,
         denials: Denials,
     ) -> Result<RemoteCluster, Error> {
-        let nodes = Self::nodes(&access).await?;
+        let nodes = nodes::choose(&gauntlet_cluster::nodes::list(&access).await?);
         let found = discovery::discover(&access, &nodes).await;
         Ok(RemoteCluster {
             id,
@@ -218,35 +208,28 @@ impl ClusterBackend for SharedBackend {
 mod tests {
     use super::*;
 
+    fn cluster(file: PathBuf, node_faults: bool) -> Kubeconfig {
+        Kubeconfig { file, context: "c".to_owned(), node_faults, agent_image: "a".to_owned() }
+    }
+
     #[test]
     fn the_cleanup_command_names_the_context_and_kubeconfig() {
-        let cluster = |file: PathBuf| Kubeconfig {
-            file,
-            context: "c".to_owned(),
-            node_faults: false,
-            agent_image: "a".to_owned(),
-        };
         let command = "gauntlet clean --cluster kubeconfig --context c";
-        assert_eq!(cluster(default_file()).ended_by(), command);
-        assert_eq!(cluster("other".into()).ended_by(), format!("{command} --kubeconfig other"));
+        assert_eq!(cluster(default_file(), false).ended_by(), command);
+        assert_eq!(cluster("other".into(), false).ended_by(), format!("{command} --kubeconfig other"));
     }
 
     #[test]
     fn node_faults_are_requested_only_when_allowed_and_needed() {
         use Capability::{CrashContainer, DrainNodes, EnterPods};
-        let cluster = |node_faults| Kubeconfig {
-            file: "f".into(),
-            context: "c".to_owned(),
-            node_faults,
-            agent_image: "a".to_owned(),
-        };
         for (node_faults, needs, capabilities) in [
             (false, &[DrainNodes, CrashContainer, EnterPods][..], &[EnterPods][..]),
             (true, &[DrainNodes, EnterPods], &[DrainNodes, EnterPods]),
             (true, &[], &[]),
         ] {
             let capabilities: BTreeSet<Capability> = capabilities.iter().copied().collect();
-            assert_eq!(cluster(node_faults).capabilities(&needs.iter().copied().collect()), capabilities, "{needs:?}");
+            let found = cluster("f".into(), node_faults).capabilities(&needs.iter().copied().collect());
+            assert_eq!(found, capabilities, "{needs:?}");
         }
     }
 }

@@ -3,8 +3,6 @@
 //! such as `policy/v1beta1`.
 
 use super::capabilities::parts;
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
 use gauntlet_machine::programs::Kubernetes;
 use gauntlet_manifests::built_in_kinds;
 use http::{Request, Response, StatusCode, header};
@@ -36,16 +34,7 @@ impl Discovery {
 
     /// Serves requests until accepting a connection fails, and returns that error.
     pub async fn serve(&self, listener: TcpListener) -> std::io::Error {
-        let mut connections = FuturesUnordered::new();
-        loop {
-            tokio::select! {
-                accepted = listener.accept() => match accepted {
-                    Ok((stream, _)) => connections.push(self.serve_connection(stream)),
-                    Err(error) => return error,
-                },
-                Some(()) = connections.next() => {}
-            }
-        }
+        crate::api_proxy::accept(&listener, |stream| self.serve_connection(stream)).await
     }
 
     /// Serves one connection. Errors are ignored here, because Helm reports a broken connection itself.
