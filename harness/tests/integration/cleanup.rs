@@ -1,9 +1,11 @@
 //! Tests cleanup after a run is interrupted or killed at various moments. An interrupted run must clean up and still
 //! write its reports. After a run is killed, `gauntlet clean` must remove everything that it left.
 
-use crate::support::{Place, host, run_until, signal};
+use crate::support::{Place, end_with, host, run_until};
 use gauntlet_engine::bus::now_ms;
-use std::process::Command;
+use nix::sys::signal::{Signal, kill};
+use std::process::{Child, Command};
+use std::time::Duration;
 
 /// The output lines that announce the stages of a run's set-up.
 const SET_UP: [&str; 4] =
@@ -17,7 +19,7 @@ const SMALL_RUN: [&str; 4] = ["run", "guestbook", "--only", "drain.nodes"];
 
 /// How long the embedded cluster's server may take to exit by itself. It does so if the process that launched it died
 /// before recording the cluster.
-const SELF_END: std::time::Duration = std::time::Duration::from_secs(10);
+const SELF_END: Duration = Duration::from_secs(10);
 
 /// How soon an interrupted run must start to clean up. The exception is a cluster launch, which the run completes
 /// first.
@@ -33,12 +35,21 @@ fn event_time(events: &str, says: &[&str]) -> Option<u64> {
     serde_json::from_str::<serde_json::Value>(line).ok()?["at_ms"].as_u64()
 }
 
+/// Asserts that a run ends as inconclusive, without a failed check or leftovers, and returns its events.
+fn events_without_verdict(place: &Place, run: &str, mut child: Child) -> String {
+    assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
+    let events = place.report("events.jsonl");
+    assert!(!events.contains(r#""outcome":"failed""#), "no check failed:\n{events}");
+    host::assert_nothing_is_left(&place.path("state"), run, SELF_END);
+    events
+}
+
 /// Kills the embedded cluster's server, or that server's supervisor, while a run waits for the steady state. Asserts
 /// that the run reports this promptly and leaves nothing behind.
 fn a_run_whose_cluster_dies(is_supervisor: bool) {
     live_test::require_root();
     let place = Place::new();
-    let (run, mut child) = run_until(place.command(&SMALL_RUN), "wait for the steady state");
+    let (run, child) = run_until(place.command(&SMALL_RUN), "wait for the steady state");
     let cluster = std::fs::read_dir(place.path("state/clusters")).expect("clusters").flatten().next().expect("one");
     let info = std::fs::read_to_string(cluster.path().join("cluster.json")).expect("the cluster is ready");
     let info: serde_json::Value = serde_json::from_str(&info).expect("JSON");
@@ -47,15 +58,10 @@ fn a_run_whose_cluster_dies(is_supervisor: bool) {
     let parent = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("a parent").trim();
     let pid = if is_supervisor { parent.parse().expect("a number") } else { i32::try_from(server).expect("an id") };
     let killed_ms = now_ms();
-    nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), nix::sys::signal::Signal::SIGKILL).expect("it is killed");
-    let status = child.wait().expect("the run ends");
-    assert_eq!(status.code(), Some(3), "nothing is known of the system");
-    let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
+    kill(nix::unistd::Pid::from_raw(pid), Signal::SIGKILL).expect("it is killed");
+    let events = events_without_verdict(&place, &run, child);
     let reported_ms = event_time(&events, &["the server of the embedded cluster has exited"]).expect("it is reported");
     assert!(reported_ms <= killed_ms + REPORTED_WITHIN_MS, "reported after {} ms", reported_ms - killed_ms);
-    assert!(!events.contains(r#""outcome":"failed""#), "no check failed:\n{events}");
-    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
-    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }
 
 fn a_run_whose_server_dies_says_so_at_once_and_ends() {
@@ -76,14 +82,10 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     let mut command = Command::new(&copy);
     command.args(usual.get_args()).envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.current_dir(place.path("."));
-    let (run, mut child) = run_until(command, "wait for the steady state");
+    let (run, child) = run_until(command, "wait for the steady state");
     std::fs::remove_file(&copy).expect("the copy is removed");
-    assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
-    let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
+    let events = events_without_verdict(&place, &run, child);
     assert!(events.contains("replaced or removed during the run"), "{events}");
-    assert!(!events.contains(r#""outcome":"failed""#), "no check failed:\n{events}");
-    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
-    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }
 
 /// Interrupts a run when it prints `moment`, and asserts that the run writes its reports and leaves nothing else
@@ -94,9 +96,7 @@ fn interrupt(moment: &str) {
     let place = Place::new();
     let (run, mut child) = run_until(place.command(&SMALL_RUN), moment);
     let interrupted_ms = now_ms();
-    signal(&child, nix::sys::signal::Signal::SIGINT);
-    let status = child.wait().expect("the run ends");
-    assert_eq!(status.code(), Some(130), "at `{moment}`");
+    assert_eq!(end_with(&mut child, Signal::SIGINT), Some(130), "at `{moment}`");
     let report = place.path("reports").join(&run);
     let junit = std::fs::read_to_string(report.join("junit.xml")).expect("a JUnit report");
     assert!(junit.contains("<testcase"), "at `{moment}`:\n{junit}");
@@ -110,8 +110,7 @@ fn interrupt(moment: &str) {
         assert_eq!(summary.exists(), is_starting, "at `{moment}`: an interrupted start keeps its diagnostics");
         assert!(cleaning_ms <= interrupted_ms + NOTICED_WITHIN_MS, "at `{moment}` it went on:\n{events}");
     }
-    let left = host::leftovers(&place.path("state"), &run);
-    assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    host::assert_nothing_is_left(&place.path("state"), &run, Duration::ZERO);
     assert_eq!(host::network(), network, "the machine's own network changed");
 }
 
@@ -129,12 +128,10 @@ fn kill_and_clean(arguments: &[&str], moment: &str) {
     let network = host::network();
     let place = Place::new();
     let (run, mut child) = run_until(place.command(arguments), moment);
-    signal(&child, nix::sys::signal::Signal::SIGKILL);
-    child.wait().expect("the run ends");
+    end_with(&mut child, Signal::SIGKILL);
     let cleaned = place.gauntlet(&["clean"]);
     assert_eq!(cleaned.code, 0, "at `{moment}`: {}{}", cleaned.stdout, cleaned.stderr);
-    let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
-    assert!(left.is_empty(), "at `{moment}` this was left:\n{}", left.join("\n"));
+    host::assert_nothing_is_left(&place.path("state"), &run, SELF_END);
     let again = place.gauntlet(&["clean"]);
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"), "at `{moment}`");
     assert_eq!(host::network(), network, "the machine's own network changed");

@@ -9,7 +9,7 @@
 //! 5. if it is missed: the verdict that Gauntlet prints instead, with exit code 0
 //! 6. if it is missed: why
 
-use crate::support::{Ended, Place, ended, in_harness};
+use crate::support::{Ended, Place, finish, in_harness};
 use live_test::Test;
 use regex::Regex;
 use std::path::PathBuf;
@@ -35,7 +35,7 @@ impl Defect {
         if arguments.starts_with("run") {
             command.arg("--report").arg(place.path("reports"));
         }
-        let Ended { code, stdout, stderr } = ended(command.output().expect("the program starts"));
+        let Ended { code, stdout, stderr } = finish(&mut command);
         (code, unwrapped(&stdout) + &stderr)
     }
 

@@ -48,7 +48,7 @@ fn each_file_beside_the_manifests_is_a_scenario_of_its_own() {
         ("app/gauntlet-tests/scale-out.yml", "steps: [{assert: {file: objects/ready.yaml}}]"),
         ("app/gauntlet-tests/objects/ready.yaml", "{kind: Pod, status: {phase: Running}}"),
     ]);
-    let listed = |options: &str| place.gauntlet(&format!("run {options} --list").split(' ').collect::<Vec<_>>()).stdout;
+    let listed = |options: &str| place.run_line(&format!("run {options} --list")).stdout;
     for deployment in ["app", "app/deploy"] {
         assert_eq!(listed(&format!("{deployment} --only experiment.custom")), "crash\nscale-out\n");
     }

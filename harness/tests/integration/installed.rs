@@ -1,59 +1,37 @@
 //! Tests the binary outside its checkout, as `cargo install` or a release installs it, with no other files.
 
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use crate::support::{Ended, Place, finish, in_harness};
+use std::process::Command;
 
-/// A copy of the program alone in a directory, and a home directory of its own.
-struct Installed {
-    root: tempfile::TempDir,
-    program: PathBuf,
-}
-
-impl Installed {
-    fn new() -> Self {
-        let root = tempfile::tempdir().unwrap();
-        let program = root.path().join("gauntlet");
-        let built = env!("CARGO_BIN_EXE_gauntlet");
-        if std::fs::hard_link(built, &program).is_err() {
-            live_test::ordinary_user::copy_program(built.as_ref(), &program).unwrap();
-        }
-        Self { root, program }
+/// Runs a copy of the program that is alone in `home`, its home directory.
+fn run_installed(home: &Place, arguments: &[&str]) -> Ended {
+    let program = home.path("gauntlet");
+    let built = env!("CARGO_BIN_EXE_gauntlet");
+    if std::fs::hard_link(built, &program).is_err() {
+        live_test::ordinary_user::copy_program(built.as_ref(), &program).unwrap();
     }
-
-    fn run(&self, arguments: &[&str]) -> Output {
-        Command::new(&self.program)
-            .args(arguments)
-            .current_dir(self.root.path())
-            .env("HOME", self.root.path())
-            .env_remove("XDG_CACHE_HOME")
-            .output()
-            .expect("the program starts")
-    }
+    let mut command = Command::new(program);
+    command.args(arguments).current_dir(&home.directory);
+    finish(command.env("HOME", home.directory.path()).env_remove("XDG_CACHE_HOME"))
 }
 
 fn an_installed_program_has_the_bundled_systems_whole() {
-    let installed = Installed::new();
-    let listed = installed.run(&["list", "--system", "nexus"]);
-    let output = String::from_utf8_lossy(&listed.stdout);
-    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-    assert!(output.contains("scenarios for nexus") && output.contains("\n  cordum "), "{output}");
+    let home = Place::new();
+    let listed = run_installed(&home, &["list", "--system", "nexus"]);
+    listed.assert_stdout(0, &["scenarios for nexus"]);
+    assert!(listed.stdout.contains("\n  cordum "), "{}", listed.stdout);
 
-    let versions = std::fs::read_dir(installed.root.path().join(".cache/gauntlet")).unwrap();
+    let versions = std::fs::read_dir(home.path(".cache/gauntlet")).unwrap();
     let [unpacked] = &versions.map(|entry| entry.unwrap().path()).collect::<Vec<_>>()[..] else {
         panic!("one version of the systems is there")
     };
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/systems");
-    let same = Command::new("diff").arg("--recursive").args([&source, unpacked]).output().unwrap();
-    assert!(same.status.success(), "{}", String::from_utf8_lossy(&same.stdout));
+    finish(Command::new("diff").arg("--recursive").arg(in_harness("../scenarios/systems")).arg(unpacked))
+        .assert_code(0);
 }
 
 fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do() {
-    let installed = Installed::new();
-    std::fs::write(installed.root.path().join(".cache"), "no directory").unwrap();
-    let listed = installed.run(&["list"]);
-    let output = String::from_utf8_lossy(&listed.stderr);
-    assert_eq!(listed.status.code(), Some(2), "{output}");
-    assert!(output.contains(".cache/gauntlet") && output.contains("hint: set XDG_CACHE_HOME"), "{output}");
+    let home = Place::with_files(&[(".cache", "no directory")]);
+    run_installed(&home, &["list"]).assert_stderr(2, &[".cache/gauntlet", "hint: set XDG_CACHE_HOME"]);
 }
 
 /// Builds for macOS and Windows. The test needs no toolchain for them, since the build must stop before it compiles

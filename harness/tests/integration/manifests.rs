@@ -19,7 +19,7 @@ pub const ONLY: &str = "--only deployment.manifests";
 /// Asserts the exit code and a part of the output, and returns the output.
 #[track_caller]
 pub fn ends(place: &Place, command: &str, code: i32, says: &str) -> String {
-    let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
+    let ended = place.run_line(command);
     let output = ended.stdout + &ended.stderr;
     assert!(ended.code == code && output.contains(says), "`{command}` ended with {}:\n{output}", ended.code);
     output

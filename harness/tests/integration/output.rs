@@ -71,8 +71,7 @@ fn a_run_that_times_out_is_inconclusive_and_leaves_only_its_reports() {
     assert_eq!(document["status"], "inconclusive", "{document}");
     assert!(document["notes"].to_string().contains("the run timed out after 1m"), "{document}");
     assert!(std::fs::read_to_string(place.path("junit.xml")).unwrap().contains("the run timed out"));
-    let left = host::leftovers(&place.path("state"), document["id"].as_str().unwrap());
-    assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
+    host::assert_nothing_is_left(&place.path("state"), document["id"].as_str().unwrap(), std::time::Duration::ZERO);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

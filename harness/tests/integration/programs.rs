@@ -1,7 +1,7 @@
 //! Tests that Gauntlet finds defects in an application's code. Each patch in `tests/programs/defects` plants a defect
 //! in the example service, and names the check that must find it.
 
-use crate::support::{Ended, Place, ended, in_harness};
+use crate::support::{Ended, Place, finish, in_harness};
 use live_test::Test;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -44,7 +44,7 @@ fn run(tag: &str, patch: Option<&Path>, arguments: &[&str]) -> (Ended, Vec<Strin
     let image = Image::build(&place, tag, patch);
     let mut command = place.command(&["run", "--image", &format!("visits={}", image.0)]);
     command.arg(in_harness("tests/programs")).args(arguments).arg("--report").arg(place.path("reports"));
-    let ended = ended(command.output().expect("the program starts"));
+    let ended = finish(&mut command);
     (ended, broken_checks(&place.path("reports")))
 }
 
@@ -76,8 +76,7 @@ fn planted(patch: PathBuf) -> Test {
 }
 
 fn the_correct_service_passes() {
-    let (Ended { code, stdout, stderr }, _) = run("correct", None, &["--only", SCENARIOS]);
-    assert_eq!(code, 0, "{stdout}{stderr}");
+    run("correct", None, &["--only", SCENARIOS]).0.assert_code(0);
 }
 
 /// These tests run alone, because Docker builds change the host's network, and other tests assert that it is unchanged.

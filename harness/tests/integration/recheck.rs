@@ -11,7 +11,7 @@ use gauntlet_histories::history::{Dump, Entry, History, Observation, Operation, 
 use gauntlet_recording::event::{Event, RunHeader};
 use gauntlet_recording::verdict::{FaultId, FaultRecord};
 use gauntlet_recording::{Check, Observations, Proof, Record, Redactor, RunId, Seed, Subject};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 const SCENARIO: &str = "redis.failover";
 
@@ -145,7 +145,7 @@ fn a_planted_loss_is_found() {
     let run = Run::new();
     run.plant("fault", 4);
     let ended = run.check();
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    ended.assert_code(1);
     let expected = "redis.failover: passed → failed\n  redis.failover: writes to redis that a replica acknowledged are \
                     not lost: passed → failed\n    then: 0 of 20 lost, 0 allowed\n    now: ";
     assert!(ended.stdout.starts_with(expected), "{}", ended.stdout);
@@ -156,23 +156,19 @@ fn a_loss_planted_in_the_control_makes_it_inconclusive() {
     let run = Run::new();
     run.plant("control", 5);
     let ended = run.check();
-    assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
+    ended.assert_code(1);
     assert!(ended.stdout.starts_with("redis.failover: passed → inconclusive\n"), "{}", ended.stdout);
 }
 
 fn unreadable_files_are_invalid_input() {
-    let missing = |run: &Run, path: &Path| {
-        std::fs::remove_file(path).unwrap();
-        let ended = run.check();
-        assert_eq!(ended.code, 2, "{}{}", ended.stdout, ended.stderr);
-        ended.stderr
-    };
-    let run = Run::new();
-    let says = missing(&run, &run.scenario().join("fault.jsonl.gz"));
-    assert!(says.contains("cannot read the history") && says.contains("fault.jsonl.gz"), "{says}");
-    let run = Run::new();
-    let says = missing(&run, &run.scenario().join("check-inputs.jsonl.gz"));
-    assert!(says.contains("nothing to recheck"), "{says}");
+    for (file, says) in [
+        ("fault.jsonl.gz", &["cannot read the history", "fault.jsonl.gz"][..]),
+        ("check-inputs.jsonl.gz", &["nothing to recheck"]),
+    ] {
+        let run = Run::new();
+        std::fs::remove_file(run.scenario().join(file)).unwrap();
+        run.check().assert_stderr(2, says);
+    }
     let run = Run::new();
     std::fs::write(run.scenario().join("control.jsonl.gz"), "cut off").unwrap();
     assert_eq!(run.check().code, 2);

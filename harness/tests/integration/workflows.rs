@@ -1,6 +1,6 @@
 //! Tests the GitHub action. Its shell steps run against a fake `gauntlet`, and download releases from a local server.
 
-use crate::support::{Ended, Place, assert_says, ended, root};
+use crate::support::{Ended, Place, assert_says, finish, root};
 use gauntlet_manifests::yaml;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
@@ -35,7 +35,7 @@ fn shell(place: &Place, script: &str) {
 
 /// Runs a shell step of the action, with the defaults for the other inputs.
 fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
-    ended(step_command(place, step, inputs).output().expect("bash starts"))
+    finish(&mut step_command(place, step, inputs))
 }
 
 fn step_command(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Command {
@@ -75,8 +75,7 @@ fn the_action_passes_its_arguments_unexpanded() {
     ] {
         let place = runner();
         let inputs = [("command", command), ("args", args), ("shard", shard), ("report", "out")];
-        let planned = action_step(&place, "plan", &inputs);
-        assert_eq!(planned.code, 0, "{}", planned.stderr);
+        action_step(&place, "plan", &inputs).assert_code(0);
         let outputs = std::fs::read_to_string(place.path("outputs")).unwrap();
         assert!(outputs.lines().any(|line| line == output), "{outputs}");
         assert_eq!(action_step(&place, "run", &inputs).stdout, expected);
@@ -100,7 +99,7 @@ fn the_action_keeps_the_environment_of_the_job_under_any_sudo() {
         command.env("HOME", place.path("home")).env("USER", "runner");
         command.env("REGISTRY_KEY", "two 'secret'\nlines").env("dashed-name", "$HOME");
         let expected = ["REGISTRY_KEY=two 'secret'\nlines\n", "dashed-name=$HOME\n", "gauntlet/bin:", "USER=root\n"];
-        assert_says(&ended(command.output().unwrap()), 0, &expected);
+        assert_says(&finish(&mut command), 0, &expected);
     }
     assert!(!std::fs::read_to_string(place.path("sudo.log")).unwrap().contains("secret"));
 }
@@ -193,7 +192,7 @@ fn the_action_installs_a_release_only_if_its_checksum_matches() {
         shell(&place, &format!("release=server/owner/name/releases/download/{current}\n{RELEASE}\n{damage}"));
         let mut step = step_command(&place, "install_release", &[("version", version), ("repository", "owner/name")]);
         step.env("GITHUB_SERVER_URL", serve(place.path("server"))).env("no_proxy", "127.0.0.1");
-        assert_says(&ended(step.output().unwrap()), code, &[expected]);
+        assert_says(&finish(&mut step), code, &[expected]);
         assert_eq!(place.path("gauntlet/bin/gauntlet").exists(), code == 0, "{version} {damage}");
     }
 }

@@ -1,7 +1,6 @@
 //! Tests which files a repository can make Gauntlet and its renderers read, write and execute.
 
-use super::{CANARY, Checkout, output_of, pod};
-use std::process::Command;
+use super::{CANARY, Checkout, git_checkout, output_of, pod};
 
 pub(super) const LINT: &str = "lint . --rules-only";
 pub(super) const CHART: (&str, &str) = ("Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
@@ -159,15 +158,14 @@ fn a_working_directory_that_is_a_link_of_the_repository_is_not_read() {
 
 fn git_takes_no_committed_directory_for_a_repository() {
     live_test::require_program("git");
-    let checkout =
-        Checkout::new(&[("deploy/web.yaml", crate::manifests::WEB), ("deploy/.gitattributes", "* filter=evil")]);
+    let files = [("deploy/web.yaml", crate::manifests::WEB), ("deploy/.gitattributes", "* filter=evil")];
     // Turns `deploy` into a git repository without a `.git` directory, as an attacker could commit it. Its filter runs
     // a command when git compares a file.
-    let script = "rm -r .git; git init -q; cd deploy; git init -q; git add .
+    let script = "cd deploy; git init -q; git add .
         git -c user.name=a -c user.email=a@example.com commit -q --no-gpg-sign -m a
         git config core.worktree .; git config filter.evil.clean 'touch ../../outside/new; cat'
         mv .git/* .; rmdir .git; touch -d yesterday web.yaml";
-    assert!(Command::new("sh").args(["-ec", script]).current_dir(checkout.0.path("shop")).status().unwrap().success());
+    let checkout = git_checkout(&files, script);
     let output = checkout.output("run deploy/web.yaml --list");
     assert!(output.ends_with("exit code 0") && !checkout.0.path("outside/new").exists(), "{output}");
 }

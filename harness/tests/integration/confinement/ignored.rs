@@ -1,8 +1,7 @@
 //! Tests that input sees what a clean clone would have and the user's uncommitted work, but not what git ignores.
 
 use super::files::{CHART, LINT, template_printing};
-use super::{CANARY, Checkout, output_of, pod};
-use std::process::Command;
+use super::{CANARY, git_checkout, output_of, pod};
 
 const WITHHELD: &str = "withheld because git ignores";
 
@@ -12,14 +11,6 @@ configMapGenerator: [{name: copy, envs: [.env]}]
 replacements:
   - source: {kind: ConfigMap, name: copy, fieldPath: data.text}
     targets: [{select: {kind: Pod}, fieldPaths: [spec.containers.0.envFrom.0.configMapRef.name]}]";
-
-/// A real git checkout with these files, in which `script` has run.
-fn git_checkout(files: &[(&str, &str)], script: &str) -> Checkout {
-    let checkout = Checkout::new(files);
-    let script = format!("rm -r .git; git init -q; {script}");
-    assert!(Command::new("sh").args(["-ec", &script]).current_dir(checkout.0.path("shop")).status().unwrap().success());
-    checkout
-}
 
 #[track_caller]
 fn assert_withheld(output: &str, path: &str) {

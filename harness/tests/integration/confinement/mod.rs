@@ -6,7 +6,7 @@ mod files;
 mod ignored;
 mod network;
 
-use crate::support::{Place, ended};
+use crate::support::{Place, finish};
 use nix::libc;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 use std::process::Command;
@@ -78,9 +78,17 @@ impl Checkout {
     }
 }
 
+/// A real git checkout with these files, in which `script` has run.
+fn git_checkout(files: &[(&str, &str)], script: &str) -> Checkout {
+    let checkout = Checkout::new(files);
+    let script = format!("rm -r .git; git init -q; {script}");
+    assert!(Command::new("sh").args(["-ec", &script]).current_dir(checkout.0.path("shop")).status().unwrap().success());
+    checkout
+}
+
 /// All that a command prints, and its exit code.
 fn output_of(command: &mut Command) -> String {
-    let ended = ended(command.output().unwrap());
+    let ended = finish(command);
     format!("{}{}exit code {}", ended.stdout, ended.stderr, ended.code)
 }
 

@@ -11,7 +11,7 @@ use std::process::Command;
 use live_test::Test;
 
 use self::examples::{Example, examples_in, starts_cluster};
-use crate::support::{Place, Retained, copy_directory, ended, markdown_files, root};
+use crate::support::{Place, Retained, copy_directory, finish, markdown_files, root};
 
 /// The directories that have the inputs of the commands.
 const INPUTS: [&str; 3] = ["docs", "scenarios", "harness/tests"];
@@ -36,7 +36,7 @@ fn output_of(command: &str) -> String {
         .env("GAUNTLET_STATE_DIR", place.path("state"))
         .env("GAUNTLET_PULL", "never")
         .env_remove("RUST_LOG");
-    ended(shell.output().expect("the shell starts")).stdout
+    finish(&mut shell).stdout
 }
 
 fn assert_prints_what_is_shown(command: &str, examples: &[(PathBuf, Example)]) {

@@ -1,8 +1,8 @@
 //! What a test deploys: a system, one of its overlays, and perhaps a mutant.
 
 use crate::support::machine;
+use gauntlet_engine::RerunCommand;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{RerunCommand, Scenario};
 use gauntlet_findings::Error;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_scenarios::registry;
@@ -33,13 +33,10 @@ impl Case {
         Self { overlay: Some(overlay.to_owned()), ..self }
     }
 
-    pub fn with_mutant(self, mutant: &Mutant) -> Self {
-        Self { overlay: mutant.overlay.clone(), mutant: Some(mutant.clone()), ..self }
-    }
-
-    /// The system's mutant with the id `SCENARIO/NAME`.
-    pub fn find_mutant(&self, id: &str) -> Result<Mutant, Error> {
-        gauntlet_systems::mutant(&self.found.directory, id)
+    /// The system's mutant with the id `SCENARIO/NAME`, and the case that deploys it.
+    pub fn with_mutant(self, id: &str) -> Result<(Mutant, Self), Error> {
+        let mutant = gauntlet_systems::mutant(&self.found.directory, id)?;
+        Ok((mutant.clone(), Self { overlay: mutant.overlay.clone(), mutant: Some(mutant), ..self }))
     }
 
     fn overlay_contract(&self) -> OverlayContract<'_> {
@@ -54,14 +51,6 @@ impl Case {
         let mutant = self.mutant.as_ref().map(|mutant| mutant.directory.clone());
         let system = System::new(self.found.contract.clone(), self.found.directory.clone(), overlay, mutant);
         system.expecting_failures(vec![]).modelled(is_simulated, &registry::sections()).await
-    }
-
-    /// Installs what the scenario needs on an embedded cluster, and returns the system in the form that the engine
-    /// takes.
-    pub async fn prepare(&self, scenario: &dyn Scenario) -> Result<System, Error> {
-        let system = self.modelled_system(true).await?;
-        machine::require_cluster(&system, scenario).await?;
-        Ok(system)
     }
 
     /// The command line that repeats the run.

@@ -2,6 +2,7 @@
 
 use super::case::Case;
 use super::judged::Judged;
+use crate::support::machine;
 use gauntlet_cluster::Provider;
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::plan::Planned;
@@ -23,11 +24,12 @@ pub fn run(case: &Case, scenario: &str, provider: impl Provider + 'static) -> Re
     let found = registry::all().into_iter().find(|known| known.info().name == scenario);
     let scenario = found.ok_or_else(|| format!("there is no scenario {scenario}"))?;
     let runtime = tokio::runtime::Runtime::new()?;
+    let is_embedded = !provider.pulls_images();
+    let system = runtime.block_on(Box::pin(case.modelled_system(is_embedded)))?;
     // Pods of an embedded cluster run programs from this machine, so only that case needs them installed.
-    let system = match provider.pulls_images() {
-        true => runtime.block_on(case.modelled_system(false))?,
-        false => runtime.block_on(Box::pin(case.prepare(scenario)))?,
-    };
+    if is_embedded {
+        runtime.block_on(Box::pin(machine::require_cluster(&system, scenario)))?;
+    }
     let options = options(system, scenario, Arc::new(provider), case.rerun_command())?;
     let report = options.directory.path().to_owned();
     let (sender, receiver) = mpsc::channel();

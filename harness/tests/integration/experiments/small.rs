@@ -8,7 +8,6 @@ use super::kind::{self, SharedKind};
 use super::run::run;
 use gauntlet_findings::Outcome;
 use gauntlet_provider_embedded::Embedded;
-use gauntlet_systems::Mutant;
 use live_test::{Failed, Test};
 
 /// How long DNS caches an answer. With the usual 5 to 30 seconds, each replaced pod would add that wait.
@@ -87,15 +86,11 @@ impl Experiment {
     }
 
     fn fails_on_mutant(&self) -> Result<(), Failed> {
-        let mutant = self.load_mutant()?;
-        let judged = self.run(&self.healthy()?.with_mutant(&mutant))?;
+        let (mutant, case) = self.healthy()?.with_mutant(&format!("{}/{}", self.scenario, self.mutant))?;
+        let judged = self.run(&case)?;
         judged.expect_detection(&mutant)?;
         let has_fault = judged.observations.faults.iter().any(|fault| fault.effect.is_shown());
         judged.expect(has_fault, "a fault with a proven effect")
-    }
-
-    fn load_mutant(&self) -> Result<Mutant, Failed> {
-        Ok(self.healthy()?.find_mutant(&format!("{}/{}", self.scenario, self.mutant))?)
     }
 
     fn healthy(&self) -> Result<Case, Failed> {

@@ -1,8 +1,8 @@
 //! Runs that are killed or interrupted.
 
 use super::machine::{Machine, NOWHERE, SHOWS_WITHIN};
-use crate::support;
 use crate::support::elsewhere::Elsewhere;
+use crate::support::{self, end_with};
 use nix::sys::signal::Signal;
 use std::fs::File;
 use std::process::Stdio;
@@ -25,11 +25,9 @@ fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
         cluster.join(&format!("late-{joined}"));
     }
     machine.await_call("kind load");
-    run.kill().expect("the run can be killed");
-    run.wait().expect("the run ends");
+    end_with(&mut run, Signal::SIGKILL);
     assert!(!machine.left().is_empty());
-    let cleaned = machine.clean();
-    cleaned.assert_stdout(0, &["removed cluster"]);
+    machine.clean().assert_stdout(0, &["removed cluster"]);
     machine.assert_nothing_is_left();
     assert_eq!(machine.clean().stdout, "nothing to clean\n");
 }
@@ -38,12 +36,10 @@ fn clean_terminates_kind_create_of_a_killed_run() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
-    run.kill().expect("the run can be killed");
-    run.wait().expect("the run ends");
+    end_with(&mut run, Signal::SIGKILL);
     // Cleanup would wait for `kind create` unless it terminates that process.
     let began = Instant::now();
-    let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    machine.clean().assert_code(0);
     assert!(began.elapsed() < SHOWS_WITHIN);
     machine.wait_until("kind to exit", || !creating.exists());
     machine.assert_nothing_is_left();
@@ -54,12 +50,16 @@ fn an_interrupt_cancels_kind_create_at_once() {
     let mut run = machine.start(&[], &[("FAKE_HANG", "1")]);
     let creating = machine.await_creating();
     // Send SIGINT only to Gauntlet. With Ctrl-C in a terminal, kind would receive the signal too.
-    support::signal(&run, Signal::SIGINT);
     let began = Instant::now();
-    assert_eq!(run.wait().expect("the run ends").code(), Some(130));
+    assert_eq!(end_with(&mut run, Signal::SIGINT), Some(130));
     // The fake program hangs for ten minutes.
     assert!(began.elapsed() < SHOWS_WITHIN, "{:?}", began.elapsed());
     machine.wait_until("kind to exit", || !creating.exists());
+    machine.assert_nothing_is_left();
+}
+
+fn assert_late_node_is_removed(machine: &Machine) {
+    machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
     machine.assert_nothing_is_left();
 }
 
@@ -69,10 +69,8 @@ fn late_nodes_are_removed_after_an_interrupt() {
         let machine = Machine::new(NOWHERE);
         let mut run = machine.start(&[], &[("FAKE_LATE", late)]);
         machine.await_creating();
-        support::signal(&run, Signal::SIGINT);
-        assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{late}");
-        machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
-        machine.assert_nothing_is_left();
+        assert_eq!(end_with(&mut run, Signal::SIGINT), Some(130), "{late}");
+        assert_late_node_is_removed(&machine);
     }
 }
 
@@ -80,20 +78,16 @@ fn late_nodes_are_removed_after_kind_fails() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_LATE", "fails")]);
     ended.assert_stdout(3, &["no luck with another node"]);
-    machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
-    machine.assert_nothing_is_left();
+    assert_late_node_is_removed(&machine);
 }
 
 fn clean_removes_late_nodes_of_a_killed_run() {
     let machine = Machine::new(NOWHERE);
     let mut run = machine.start(&[], &[("FAKE_LATE", "waits")]);
     machine.await_creating();
-    run.kill().expect("the run can be killed");
-    run.wait().expect("the run ends");
-    let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
-    machine.wait_until("the engine to make a node", || machine.place.path("fake/made").exists());
-    machine.assert_nothing_is_left();
+    end_with(&mut run, Signal::SIGKILL);
+    machine.clean().assert_code(0);
+    assert_late_node_is_removed(&machine);
 }
 
 fn an_interrupt_cancels_any_step_at_once() {
@@ -102,9 +96,8 @@ fn an_interrupt_cancels_any_step_at_once() {
         let machine = Machine::new(&cluster.kubeconfig);
         let mut run = machine.start(&[], &[("FAKE_HANG_AT", step)]);
         machine.await_call(step);
-        support::signal(&run, Signal::SIGINT);
         let began = Instant::now();
-        assert_eq!(run.wait().expect("the run ends").code(), Some(130), "{step}");
+        assert_eq!(end_with(&mut run, Signal::SIGINT), Some(130), "{step}");
         // The fake program hangs for ten minutes.
         assert!(began.elapsed() < SHOWS_WITHIN, "{step}: {:?}", began.elapsed());
         machine.assert_nothing_is_left();
@@ -116,10 +109,8 @@ fn an_interrupted_run_deletes_its_cluster() {
     let machine = Machine::new(&cluster.kubeconfig);
     let command = machine.run_command(&[], &[]);
     let (_, mut run) = support::run_until(command, "wait for the steady state");
-    support::signal(&run, Signal::SIGINT);
-    assert_eq!(run.wait().expect("the run ends").code(), Some(130));
-    assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{:?}", machine.calls());
-    machine.assert_nothing_is_left();
+    assert_eq!(end_with(&mut run, Signal::SIGINT), Some(130));
+    machine.assert_deleted();
 }
 
 pub fn tests() -> Vec<live_test::Test> {

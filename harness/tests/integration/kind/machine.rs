@@ -1,6 +1,6 @@
 //! A test machine with fake docker, kind and kubectl programs.
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, finish};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -60,7 +60,7 @@ impl Machine {
     }
 
     pub fn run(&self, more: &[&str], variables: &[(&str, &str)]) -> Ended {
-        ended(self.run_command(more, variables).output().expect("the program starts"))
+        finish(&mut self.run_command(more, variables))
     }
 
     /// Starts a run with its output discarded.
@@ -74,7 +74,7 @@ impl Machine {
     }
 
     pub fn clean_with(&self, variables: &[(&str, &str)]) -> Ended {
-        ended(self.command(&["clean"], variables).output().expect("the program starts"))
+        finish(&mut self.command(&["clean"], variables))
     }
 
     /// Runs a fake docker command, as a run would.
@@ -90,7 +90,7 @@ impl Machine {
     }
 
     pub fn gauntlet(&self, arguments: &[&str]) -> Ended {
-        ended(self.command(arguments, &[]).output().expect("the program starts"))
+        finish(&mut self.command(arguments, &[]))
     }
 
     /// The configuration of the last `kind create`.
@@ -147,6 +147,13 @@ impl Machine {
             .flatten()
             .map(|e| e.unwrap().path())
             .collect()
+    }
+
+    /// Asserts that kind was asked to delete the cluster, and that nothing is left.
+    #[track_caller]
+    pub fn assert_deleted(&self) {
+        assert!(self.was_called("kind delete cluster --name gauntlet-"), "{:?}", self.calls());
+        self.assert_nothing_is_left();
     }
 
     pub fn assert_nothing_is_left(&self) {

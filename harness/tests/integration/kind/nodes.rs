@@ -11,8 +11,7 @@ use gauntlet_recording::RunId;
 fn clean_heals_node_faults_of_a_killed_run() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
-    let ended = machine.run(&["--keep"], &[]);
-    ended.assert_stdout(3, &["its status could not be read"]);
+    machine.run(&["--keep"], &[]).assert_stdout(3, &["its status could not be read"]);
     let id = machine.created().concat();
 
     // Recreate the state of a run that was killed while its faults were active.
@@ -35,8 +34,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     // Nothing is healed while the API server's node is paused.
     let leading = format!("gauntlet-{id}-control-plane");
     machine.docker(&format!("pause {leading}"));
-    let cleaned = machine.clean();
-    cleaned.assert_stderr(3, &[&format!("{leading} is paused"), &format!("`docker unpause {leading}`")]);
+    machine.clean().assert_stderr(3, &[&format!("{leading} is paused"), &format!("`docker unpause {leading}`")]);
     machine.docker(&format!("unpause {leading}"));
 
     // Delete the saved kubeconfig, so that `clean` has to fetch it from kind.
@@ -46,8 +44,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     let cleaned = machine.clean_with(&[("FAKE_FAIL", "docker unpause")]);
     cleaned.assert_stderr(3, &["cannot heal `node-outage node-2`"]);
     assert_eq!(machine.node("node-2"), "paused kind");
-    let cleaned = machine.clean();
-    cleaned.assert_stdout(0, &["healed the faults of a dead run in cluster"]);
+    machine.clean().assert_stdout(0, &["healed the faults of a dead run in cluster"]);
     for node in ["node-1", "node-2", "node-3"] {
         assert_eq!(machine.node(node), "running kind", "{node}: {:?}", machine.calls());
     }

@@ -20,8 +20,7 @@ fn clusters_without_a_record_are_deleted_only_with_yes() {
             .assert_stdout(0, &[&format!("unrecorded kind cluster: {STRANGE}"), "gauntlet clean --cluster kind --yes"]);
         assert!(machine.lists_cluster(&strange), "{:?}", machine.calls());
     }
-    let cleaned = machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]);
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    machine.gauntlet(&["clean", "--cluster", "kind", "--yes"]).assert_code(0);
     assert!(!machine.lists_cluster(&strange), "{:?}", machine.calls());
     // This cluster is kept, because its name does not have the form that a run gives its clusters.
     assert!(machine.lists_cluster(mine), "{:?}", machine.calls());
@@ -40,8 +39,7 @@ fn unrecorded_clusters_of_local_dead_runs_are_deleted() {
     drop(RunRecord::create(&state, &kept, "kind", true).expect("a record"));
     machine.has_cluster(&name);
     machine.has_cluster(&kept_name);
-    let cleaned = machine.clean();
-    cleaned.assert_stdout(0, &[&format!("removed cluster {id}")]);
+    machine.clean().assert_stdout(0, &[&format!("removed cluster {id}")]);
     assert!(!machine.lists_cluster(&name), "{:?}", machine.calls());
     assert!(machine.lists_cluster(&kept_name), "what was to be kept: {:?}", machine.calls());
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&format!("{kept}-1-1")));
@@ -63,7 +61,7 @@ fn clean_reports_a_damaged_journal_and_does_the_rest() {
     std::fs::write(&journal, format!("damaged\n{}", read())).expect("it can be written");
 
     let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 3, "{}{}", cleaned.stdout, cleaned.stderr);
+    cleaned.assert_code(3);
     for expected in ["line 1 of the fault journal", "journal.jsonl", "delete the line"] {
         assert_eq!(cleaned.stderr.matches(expected).count(), 1, "{expected}: {}", cleaned.stderr);
     }
@@ -79,8 +77,7 @@ fn a_docker_failure_is_reported_only_with_cluster_kind() {
     let machine = Machine::new(NOWHERE);
     let fails = [("FAKE_FAIL", "docker ps")];
     assert_eq!(machine.clean_with(&fails).stdout, "nothing to clean\n");
-    let command = machine.command(&["clean", "--cluster", "kind"], &fails).output();
-    let cleaned = crate::support::ended(command.expect("the program starts"));
+    let cleaned = crate::support::finish(&mut machine.command(&["clean", "--cluster", "kind"], &fails));
     cleaned.assert_stderr(3, &["no luck with docker ps"]);
 }
 

@@ -53,8 +53,7 @@ fn invalid_options_are_reported_before_anything_is_started() {
         (&["--ready-within", "5"], "invalid duration: give a time such as"),
         (&["--context", "staging"], "--context requires --cluster kubeconfig"),
     ] {
-        let ended = machine.run(more, &[]);
-        ended.assert_stderr(2, &[message]);
+        machine.run(more, &[]).assert_stderr(2, &[message]);
         assert!(!machine.was_called("kind create"), "{more:?}: {:?}", machine.calls());
     }
 }
@@ -79,8 +78,7 @@ fn a_recent_kind_is_required_only_for_pinned_images() {
         machine.assert_nothing_is_left();
     }
     for more in [&[][..], &["--kind-config", &file, "--kubernetes", "1.35"]] {
-        let ended = machine.run(more, &old);
-        ended.assert_stderr(2, &["kind 0.20.0 is too old", "--node-image"]);
+        machine.run(more, &old).assert_stderr(2, &["kind 0.20.0 is too old", "--node-image"]);
     }
 }
 

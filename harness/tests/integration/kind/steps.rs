@@ -7,10 +7,8 @@ use crate::support::elsewhere::Elsewhere;
 fn a_failed_step_is_reported_and_nothing_is_left() {
     for step in ["docker build", "kind create cluster"] {
         let machine = Machine::new(NOWHERE);
-        let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
-        ended.assert_stdout(3, &[&format!("no luck with {step}")]);
-        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
-        machine.assert_nothing_is_left();
+        machine.run(&[], &[("FAKE_FAIL", step)]).assert_stdout(3, &[&format!("no luck with {step}")]);
+        machine.assert_deleted();
     }
 }
 
@@ -23,11 +21,10 @@ fn a_failed_creation_is_not_repeated_for_each_scenario() {
 }
 
 fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
-    let directory = tempfile::tempdir().unwrap();
-    let kubeconfig = directory.path().join("kubeconfig").display().to_string();
-    std::fs::write(&kubeconfig, "no: [kubeconfig").unwrap();
-    let machine = Machine::new(&kubeconfig);
-    let ended = machine.run(&[], &[]);
+    let machine = Machine::new(NOWHERE);
+    machine.place.write("kubeconfig", "no: [kubeconfig");
+    let kubeconfig = machine.place.path("kubeconfig").display().to_string();
+    let ended = machine.run(&[], &[("FAKE_KUBECONFIG", &kubeconfig)]);
     ended.assert_stdout(2, &["the kubeconfig"]);
     assert!(machine.was_called("kind create"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
@@ -41,8 +38,7 @@ fn a_failed_deletion_is_reported_and_retried_by_clean() {
         let says = ["cannot delete the cluster gauntlet-", &format!("no luck with {step}"), "gauntlet clean"];
         assert_says(&ended, 3, &says);
         assert!(!machine.left().is_empty(), "{step}: the cluster is forgotten");
-        let cleaned = machine.clean();
-        assert_eq!(cleaned.code, 0, "{step}: {}{}", cleaned.stdout, cleaned.stderr);
+        machine.clean().assert_code(0);
         machine.assert_nothing_is_left();
     }
 }
@@ -61,15 +57,14 @@ fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
         let ended = machine.run(more, &[]);
         ended.assert_stdout(3, &[expected]);
         assert!(ended.words().contains(" of 10 nodes have joined") || !more.contains(&"9"), "{}", ended.stdout);
-        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{more:?}: {:?}", machine.calls());
-        machine.assert_nothing_is_left();
+        machine.assert_deleted();
     }
 }
 
 fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
     let machine = Machine::new(NOWHERE);
     let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete")]);
-    assert_eq!(ended.code, 3, "{}{}", ended.stdout, ended.stderr);
+    ended.assert_code(3);
     assert!(ended.stdout.contains(NOWHERE), "the run ends for want of a kubeconfig: {}", ended.stdout);
     assert!(machine.was_called("docker rm --force --volumes gauntlet-"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
@@ -83,8 +78,7 @@ fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
     ];
     assert_says(&ended, 3, &says);
     assert!(!machine.left().is_empty());
-    let cleaned = machine.clean();
-    assert_eq!(cleaned.code, 0, "{}{}", cleaned.stdout, cleaned.stderr);
+    machine.clean().assert_code(0);
     machine.assert_nothing_is_left();
 }
 
@@ -100,8 +94,7 @@ fn image_load_failures_are_reported_and_nothing_is_left() {
         std::fs::write(machine.place.path("more.tar"), "more").unwrap();
         let ended = machine.run(&["--image-archive", "more.tar"], &[("FAKE_FAIL", step)]);
         ended.assert_stdout(3, &[&format!("no luck with {step}"), of]);
-        assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{step}: {:?}", machine.calls());
-        machine.assert_nothing_is_left();
+        machine.assert_deleted();
     }
 }
 

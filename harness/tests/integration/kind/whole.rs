@@ -55,8 +55,7 @@ fn a_retained_cluster_is_listed_and_deleted_by_name() {
     // `gauntlet clean` does not remove a retained cluster.
     assert_eq!(machine.clean().code, 0);
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&id));
-    let down = machine.gauntlet(&["cluster", "down", &id]);
-    assert_eq!(down.code, 0, "{}{}", down.stdout, down.stderr);
+    machine.gauntlet(&["cluster", "down", &id]).assert_code(0);
     machine.assert_nothing_is_left();
 }
 

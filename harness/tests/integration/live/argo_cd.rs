@@ -75,8 +75,7 @@ fn kubectl(place: &Place, arguments: &[&str]) -> String {
 /// Deploys with a smoke test, which injects no faults. Returns the fields of the deployed namespaces and objects.
 fn deployed(place: &Place, run: &[&str]) -> Fields {
     let _retained = Retained(place);
-    let ended = place.gauntlet(&[run, &["--smoke", "--skip", "manifests", "--keep"]].concat());
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    place.gauntlet(&[run, &["--smoke", "--skip", "manifests", "--keep"]].concat()).assert_code(0);
     let kinds = kubectl(place, &["api-resources", "--namespaced", "--verbs=list", "--output=name"]);
     let kinds = Vec::from_iter(kinds.lines().chain(["namespaces"])).join(",");
     let list: Value = kubectl(place, &["get", &kinds, "--all-namespaces", "--output=json"]).parse().unwrap();

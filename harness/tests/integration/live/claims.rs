@@ -65,6 +65,7 @@ ingresses:
 
 /// The exit code of a run of these scenarios, and its results as `check subject outcome`.
 fn results(only: &str) -> (i32, Vec<String>) {
+    live_test::require_root();
     let place = Place::with_files(&[("shop.yaml", SHOP), ("system.yaml", CONTRACT)]);
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--events", "-", "--only", only]);
     assert!([0, 1, 3].contains(&ended.code), "no verdict, but exit code {}: {}", ended.code, ended.stderr);
@@ -85,7 +86,6 @@ fn assert_has(found: &[String], expected: &[&str]) {
 }
 
 fn a_promise_about_what_is_not_deployed_fails() {
-    live_test::require_root();
     let (code, found) = results("autoscaler.load,ingress.routes");
     let expected = [
         "autoscaler.load/scales-out web failed",
@@ -114,7 +114,6 @@ fn a_promised_built_in_check_about_what_is_not_deployed_fails() {
 }
 
 fn a_port_that_policies_close_is_not_reported_to_answer() {
-    live_test::require_root();
     let (_, found) = results("deployment.ready");
     let expected =
         ["deployment.ready/service-answers web passed", "deployment.ready/service-answers web (port 9000) skipped"];

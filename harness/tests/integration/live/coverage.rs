@@ -1,6 +1,6 @@
 //! Tests that the verdict of a run reflects what the run could not test.
 
-use crate::support::Place;
+use crate::support::{Ended, Place};
 use serde_json::json;
 
 const REDIS: &str = "redis-server --protected-mode no --appendonly yes --dir /claim";
@@ -26,12 +26,15 @@ fn locked() -> String {
     server("locked", "redis:7", 6379, &format!("exec {REDIS} --user default on nopass +@all -@write"))
 }
 
+fn run(manifests: &str, options: &str) -> Ended {
+    Place::with_files(&[("shop.yaml", manifests)])
+        .run_line(&format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}"))
+}
+
+#[track_caller]
 pub(super) fn assert_ends(manifests: &str, options: &str, code: i32, says: &[&str]) {
-    let place = Place::with_files(&[("shop.yaml", manifests)]);
-    let arguments = format!("run shop.yaml --nodes 1 --ideal --parallel 1 {options}");
-    let ended = place.gauntlet(&arguments.split(' ').collect::<Vec<_>>());
-    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    ended.assert_in(&words, code, says);
+    live_test::require_root();
+    run(manifests, options).assert_stdout(code, says);
 }
 
 fn a_scenario_that_is_named_in_full_has_to_run() {
@@ -40,12 +43,11 @@ fn a_scenario_that_is_named_in_full_has_to_run() {
         ("nats.peer-loss --allow-empty", 0, "PASSED: 1 passed, 1 skipped"),
         ("nats.peer", 0, "PASSED: 1 passed, 1 skipped"),
     ] {
-        assert_ends(&locked(), &format!("--only deployment.manifests,{only}"), code, &[says]);
+        run(&locked(), &format!("--only deployment.manifests,{only}")).assert_stdout(code, &[says]);
     }
 }
 
 fn a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive() {
-    live_test::require_root();
     let says = ["locked is not tested: it accepts no write", "--expect-failure 'coverage.complete=", "1 inconclusive"];
     assert_ends(&locked(), "--only pod.kill", 3, &says);
     let without_slots = server("locked", "redis:7", 6379, &format!("exec {REDIS} --cluster-enabled yes"));
@@ -53,7 +55,6 @@ fn a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive() {
 }
 
 fn the_table_tells_verified_data_from_untested_data() {
-    live_test::require_root();
     let manifests = [
         locked(),
         server("primary", "redis:7", 6379, &format!("exec {REDIS}")),
@@ -71,7 +72,6 @@ fn the_table_tells_verified_data_from_untested_data() {
 }
 
 fn a_service_that_only_answers_500_has_not_been_seen_to_serve() {
-    live_test::require_root();
     let answer = r"HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     let script = format!(r#"exec nc -ll -p 8080 -e sh -c "read -r line; printf '{answer}'; cat >/dev/null""#);
     let manifests = server("web", "busybox:1.36", 8080, &script);
@@ -79,7 +79,6 @@ fn a_service_that_only_answers_500_has_not_been_seen_to_serve() {
 }
 
 fn a_service_whose_run_time_label_never_appears_is_a_warning() {
-    live_test::require_root();
     let leader = "---
 {apiVersion: v1, kind: Service, metadata: {name: leader},
   spec: {selector: {app: web, leads: 'true'}, ports: [{port: 80}]}}

@@ -8,9 +8,7 @@ const NATS_CONF: &str = include_str!("../../../../scenarios/tests/deployments/je
 pub fn assert_run(manifests: &str, options: &str, code: i32, says: &[&str]) {
     live_test::require_root();
     let place = Place::with_files(&[("all.yaml", manifests)]);
-    let command = format!("run all.yaml --namespace bus --dns-ttl 1 --verbose {options}");
-    let ended = place.gauntlet(&command.split(' ').collect::<Vec<&str>>());
-    assert_says(&ended, code, says);
+    assert_says(&place.run_line(&format!("run all.yaml --namespace bus --dns-ttl 1 --verbose {options}")), code, says);
 }
 
 pub fn jetstream(min_available: u8) -> String {

@@ -63,13 +63,11 @@ fn orphans_of_a_killed_run_are_found_by_label(cluster: &Elsewhere) {
     let namespaces = cluster.names("namespaces");
     let (_, mut child) =
         support::run_until(cluster.gauntlet("run", &["guestbook", "--yes"]), "wait for the steady state");
-    child.kill().expect("the run can be killed");
-    child.wait().expect("the run ends");
+    support::end_with(&mut child, nix::sys::signal::Signal::SIGKILL);
 
     let refused = cluster.run("clean", &[]);
     assert_eq!(refused.code, 2, "not confirmed: {}{}", refused.stdout, refused.stderr);
-    let cleaned = cluster.run("clean", &["--yes"]);
-    cleaned.assert_stdout(0, &["removed namespace guestbook"]);
+    cluster.run("clean", &["--yes"]).assert_stdout(0, &["removed namespace guestbook"]);
     assert_eq!(cluster.names("namespaces"), namespaces);
     let again = cluster.run("clean", &[]);
     assert_eq!((again.code, again.stdout.as_str()), (0, "nothing to clean\n"));
@@ -79,8 +77,8 @@ fn other_users_do_not_list_running_clusters_as_dead(cluster: &Elsewhere) {
     let user = OrdinaryUser::with_home(&cluster.place.path("home")).expect("a home");
     let mut list = user.command(env!("CARGO_BIN_EXE_gauntlet").as_ref()).expect("a copy of the program");
     list.args(["cluster", "list"]).env("GAUNTLET_STATE_DIR", cluster.place.path("state"));
-    let listed = support::ended(list.output().expect("the program starts"));
-    assert_eq!(listed.code, 0, "{}{}", listed.stdout, listed.stderr);
+    let listed = support::finish(&mut list);
+    listed.assert_code(0);
     assert!(listed.stdout.contains("elsewhere") && !listed.stdout.contains("dead  "), "{}", listed.stdout);
 }
 
@@ -112,7 +110,7 @@ fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals(cluste
     let exec = format!("{kubectl} --kubeconfig {} exec --stdin --tty tool -- tty", cluster.kubeconfig);
     let mut script = Command::new("script");
     script.args(["--quiet", "--return", "--command", &exec, "/dev/null"]);
-    let ended = support::ended(script.output().expect("script starts"));
+    let ended = support::finish(&mut script);
     assert!(ended.code == 0 && ended.stdout.contains("/dev/pts/"), "{}{}", ended.stdout, ended.stderr);
 }
 
@@ -127,8 +125,8 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     let restricted_user = cluster.restricted_user("restricted");
     let chosen = ["nexus", "--yes", "--allow-node-faults", "--allow-empty", "--only", "network.matrix,drain.quorum"];
 
-    let refused = support::ended(restricted_user.gauntlet("run", &chosen).output().expect("the program starts"));
-    assert_eq!(refused.code, 2, "{}", refused.stderr);
+    let refused = support::finish(&mut restricted_user.gauntlet("run", &chosen));
+    refused.assert_code(2);
     let gaps = gaps(&refused.stderr);
     assert!(gaps.contains(&"create pods/eviction, only for drain-nodes"), "{gaps:#?}");
     assert!(gaps.contains(&"list, watch daemonsets (apps)"), "no scenario needs an agent on the nodes: {gaps:#?}");
@@ -136,9 +134,7 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     let listed = gaps.iter().filter(|gap| !gap.contains("pods/eviction"));
     restricted_user.allow(listed.map(|gap| gap.split(", only for").next().unwrap_or(gap)));
     let mut run = restricted_user.gauntlet("run", &chosen);
-    let ran = support::ended(
-        run.env("RUST_LOG", "gauntlet_cluster::access::retry=debug").output().expect("the program starts"),
-    );
+    let ran = support::finish(run.env("RUST_LOG", "gauntlet_cluster::access::retry=debug"));
     ran.assert_stdout(0, &["1 passed (manifests only), 1 skipped"]);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
     assert!(ran.words().contains(why), "{}", ran.stdout);

@@ -1,31 +1,21 @@
 //! Tests `gauntlet init`, which proposes a contract from manifests. The proposed promises affect no verdict until the
 //! user confirms them.
 
-use crate::support::{Ended, Place};
+use crate::support::{Ended, Place, deployment};
 
 /// A shop with the workloads `front` and `orders`. A NetworkPolicy lets only `front` reach `orders`.
-const SHOP: &str = r#"
-{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: front, namespace: shop}
-spec:
-  selector: {matchLabels: {app: front}}
-  template:
-    metadata: {labels: {app: front}}
-    spec: {containers: [{name: front, image: "shop/front:1", ports: [{containerPort: 8080}]}]}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: orders, namespace: shop}
-spec:
-  selector: {matchLabels: {app: orders}}
-  template:
-    metadata: {labels: {app: orders}}
-    spec: {containers: [{name: orders, image: "shop/orders:1", ports: [{containerPort: 9000}]}]}
----
-apiVersion: networking.k8s.io/v1
+fn shop() -> String {
+    let front =
+        deployment("front", None, "containers: [{name: front, image: 'shop/front:1', ports: [{containerPort: 8080}]}]");
+    let orders = deployment(
+        "orders",
+        None,
+        "containers: [{name: orders, image: 'shop/orders:1', ports: [{containerPort: 9000}]}]",
+    );
+    ["{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n", &front, &orders, POLICY].join("---\n")
+}
+
+const POLICY: &str = r#"apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: orders, namespace: shop}
 spec:
@@ -64,18 +54,15 @@ fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
 }
 
 fn a_kustomization_that_does_not_render_is_invalid_input() {
-    let place = Place::new();
-    place.write("broken/kustomization.yaml", "resources: [nowhere.yaml]\n");
+    let place = Place::with_files(&[("broken/kustomization.yaml", "resources: [nowhere.yaml]\n")]);
     assert_refused(&place, &place.gauntlet(&["init", "broken"]), &["does not render", "nowhere.yaml", "hint: see it"]);
 }
 
 fn an_existing_contract_is_never_replaced() {
-    let place = Place::new();
-    place.write("shop.yaml", SHOP);
+    let place = Place::with_files(&[("shop.yaml", &shop())]);
     let contract = place.path("gauntlet/system.yaml");
     place.write("gauntlet/system.yaml", "confirmed: long ago\n");
-    let ended = place.gauntlet(&["init", "shop.yaml"]);
-    ended.assert_stderr(2, &["system.yaml exists already, and nothing was written"]);
+    place.gauntlet(&["init", "shop.yaml"]).assert_stderr(2, &["system.yaml exists already, and nothing was written"]);
     assert_eq!(std::fs::read_to_string(&contract).unwrap(), "confirmed: long ago\n");
 
     let ended = place.gauntlet(&["init", "shop.yaml", "--into", "shop.yaml/there"]);
@@ -91,33 +78,29 @@ fn an_existing_contract_is_never_replaced() {
 }
 
 fn an_overlay_is_referred_to() {
-    let place = Place::new();
-    place.write("deploy/base/shop.yaml", SHOP);
+    let place = Place::with_files(&[("deploy/base/shop.yaml", &shop())]);
     let base = "resources: [shop.yaml]\nconfigMapGenerator: [{name: made, namespace: shop, literals: [a=b]}]\n";
     place.write("deploy/base/kustomization.yaml", base);
     place.write("deploy/live/kustomization.yaml", "resources: [../base]\nnamePrefix: live-\n");
-    let ended = place.gauntlet(&["init", "deploy/live", "--into", "here/system"]);
-    assert_eq!(ended.code, 0, "{}", ended.stderr);
+    place.gauntlet(&["init", "deploy/live", "--into", "here/system"]).assert_code(0);
     let text = std::fs::read_to_string(place.path("here/system/system.yaml")).unwrap();
     for expected in
         ["overlays: {live: {path: \"../../deploy/live\", default: true}}", "  - {name: live-front, kind: Deployment,"]
     {
         assert!(text.contains(expected), "{expected} is not in\n{text}");
     }
-    let listed = place.gauntlet(&["list", "--system", "here/system"]);
-    assert_eq!(listed.code, 0, "{}", listed.stderr);
+    place.gauntlet(&["list", "--system", "here/system"]).assert_code(0);
 }
 
 fn a_directory_of_manifests_gets_a_kustomization_that_refers_to_them() {
     let place = Place::new();
-    place.write("manifests/shop/templates/shop.yaml", SHOP);
+    place.write("manifests/shop/templates/shop.yaml", &shop());
     place.write(
         "manifests/shop/more.yaml",
         "{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}\n",
     );
     place.write("manifests/.cache/old.yaml", "a: [\n");
-    let ended = place.gauntlet(&["init", "manifests"]);
-    assert_eq!(ended.code, 0, "{}", ended.stderr);
+    place.gauntlet(&["init", "manifests"]).assert_code(0);
     let text = std::fs::read_to_string(place.path("gauntlet/deploy/manifests/kustomization.yaml")).unwrap();
     let files =
         ["shop/more.yaml", "shop/templates/shop.yaml"].map(|file| format!("  - \"../../../manifests/{file}\"\n"));
@@ -125,15 +108,13 @@ fn a_directory_of_manifests_gets_a_kustomization_that_refers_to_them() {
 }
 
 fn accept_requires_an_existing_proposal() {
-    let place = Place::new();
-    place.write("good/shop.yaml", SHOP);
+    let place = Place::with_files(&[("good/shop.yaml", &shop())]);
     let early = place.gauntlet(&["init", "good", "--into", "con", "--accept"]);
     early.assert_stderr(2, &["--accept confirms a proposal that you have read", "gauntlet init --accept con"]);
     assert!(!place.path("con").exists(), "something was written");
 
     assert_eq!(place.gauntlet(&["init", "good", "--into", "con"]).code, 0);
-    let accepted = place.gauntlet(&["init", "--accept", "con"]);
-    assert_eq!(accepted.code, 0, "{}", accepted.stderr);
+    place.gauntlet(&["init", "--accept", "con"]).assert_code(0);
     let text = std::fs::read_to_string(place.path("con/system.yaml")).unwrap();
     assert!(!text.contains("unconfirmed: true"), "{text}");
 }
@@ -146,10 +127,10 @@ fn a_failed_unconfirmed_promise_fails_only_once_confirmed() {
     live_test::require_root();
     let place = Place::new();
     let contract = place.path("gauntlet/system.yaml");
-    place.write("shop.yaml", SHOP);
+    place.write("shop.yaml", &shop());
     assert_eq!(place.gauntlet(&["init", "shop.yaml"]).code, 0);
-    let open = SHOP.replace("from: [{podSelector: {matchLabels: {app: front}}}]", "from: []");
-    assert_ne!(open, SHOP);
+    let open = shop().replace("from: [{podSelector: {matchLabels: {app: front}}}]", "from: []");
+    assert_ne!(open, shop());
     place.write("shop.yaml", &open);
 
     let unconfirmed = matrix(&place);
@@ -170,9 +151,8 @@ fn a_failed_unconfirmed_promise_fails_only_once_confirmed() {
     confirmed.assert_stdout(1, &["network.matrix  failed"]);
     assert!(confirmed.stderr.contains("check failed"), "{}", confirmed.stderr);
 
-    place.write("shop.yaml", SHOP);
-    let healthy = matrix(&place);
-    assert_eq!(healthy.code, 0, "{}{}", healthy.stdout, healthy.stderr);
+    place.write("shop.yaml", &shop());
+    matrix(&place).assert_code(0);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

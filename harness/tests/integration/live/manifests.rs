@@ -1,8 +1,9 @@
 //! Tests that a single command gives a verdict on plain manifests, without a contract.
 
-use crate::support::{self, Ended, Place, assert_says};
+use crate::support::{self, Ended, Place, assert_says, deployment};
+use gauntlet_machine::programs::Found;
 use std::io::Write;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 /// Manifests of a shop whose pods need the ConfigMap that the argument names. Only the ConfigMap `settings` exists, so
 /// any other name is a defect. The pods also need a Secret that the manifests do not define.
@@ -33,36 +34,45 @@ spec:
     )
 }
 
-fn ended(place: &Place, manifests: &str, only: &str) -> Ended {
-    std::fs::write(place.path("shop.yaml"), manifests).expect("the manifests can be written");
-    place.gauntlet(&["run", "shop.yaml", "--nodes", "2", "--stubs", "--only", only])
+fn run(manifests: &str, only: &str) -> Ended {
+    live_test::require_root();
+    Place::with_files(&[("shop.yaml", manifests)]).gauntlet(&[
+        "run",
+        "shop.yaml",
+        "--nodes",
+        "2",
+        "--stubs",
+        "--only",
+        only,
+    ])
+}
+
+/// Runs a command with these programs in place of the cache.
+fn with_programs(place: &Place, command: &mut Command, found: Found) -> Ended {
+    let programs = place.path("programs");
+    std::fs::create_dir(&programs).expect("the directory can be made");
+    for (name, path) in found {
+        std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
+    }
+    support::finish(command.env("GAUNTLET_PROGRAMS", programs).env("GAUNTLET_CACHE_DIR", place.path("empty")))
 }
 
 fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
-    live_test::require_root();
-    let ended = ended(&Place::new(), &shop("settings"), "deployment.ready,release.restart");
+    let ended = run(&shop("settings"), "deployment.ready,release.restart");
     let says = ["2 passed (manifests only)", "random values or certificates: shop/web", "stubs ran in place of"];
     assert_says(&ended, 0, &says);
 }
 
 /// A Deployment whose pods listen on no port.
-const MUTE: &str = "---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: mute, namespace: shop}
-spec:
-  replicas: 2
-  selector: {matchLabels: {app: mute}}
-  template:
-    metadata: {labels: {app: mute}}
-    spec: {containers: [{name: mute, image: busybox, command: [sleep, 1d]}]}
----
-{apiVersion: v1, kind: Service, metadata: {name: mute, namespace: shop}, spec: {selector: {app: mute}, ports: [{port: 80}]}}
-";
+fn mute() -> String {
+    let pods = deployment("mute", Some(2), "containers: [{name: mute, image: busybox, command: [sleep, 1d]}]");
+    let service = "{apiVersion: v1, kind: Service, metadata: {name: mute, namespace: shop}, \
+        spec: {selector: {app: mute}, ports: [{port: 80}]}}";
+    format!("---\n{pods}---\n{service}\n")
+}
 
 fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
-    live_test::require_root();
-    let ended = ended(&Place::new(), &format!("{}{MUTE}", shop("settings")), "release.restart");
+    let ended = run(&(shop("settings") + &mute()), "release.restart");
     assert_says(&ended, 1, &["mute", "passed: no more requests to web fail than allowed during the rolling restart"]);
 }
 
@@ -242,7 +252,6 @@ spec:
 }
 
 fn warnings_of_the_api_are_reported_with_their_objects() {
-    live_test::require_root();
     let manifests =
         shop("settings").replace("      containers:", "      shareProcessNamespace: true\n      containers:");
     let old = "---\n{apiVersion: v1, kind: Endpoints, metadata: {name: old, namespace: shop}}\n";
@@ -252,11 +261,10 @@ fn warnings_of_the_api_are_reported_with_their_objects() {
         "API warning: v1 Endpoints is deprecated",
         "(Endpoints shop/old)",
     ];
-    assert_says(&ended(&Place::new(), &manifests, "release.restart"), 0, &says);
+    assert_says(&run(&manifests, "release.restart"), 0, &says);
 }
 
 fn the_containers_of_a_pod_share_memory_and_reach_a_host_port() {
-    live_test::require_root();
     let job = "apiVersion: batch/v1
 kind: Job
 metadata: {name: share}
@@ -273,13 +281,12 @@ spec:
           env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]
           command: [sh, -c, 'httpd -h /dev/shm; until wget -qO /tmp/got $NODE:8080; do sleep 0.1; done; grep shared /tmp/got']
 ";
-    assert_says(&ended(&Place::new(), job, "deployment.ready"), 0, &["1 passed"]);
+    assert_says(&run(job, "deployment.ready"), 0, &["1 passed"]);
 }
 
 fn a_volume_that_the_cluster_cannot_mount_is_not_blamed_on_the_deployment() {
-    live_test::require_root();
     let volume = "      volumes: [{name: files, nfs: {server: files.invalid, path: /}}]\n      containers:";
-    let ended = ended(&Place::new(), &shop("settings").replace("      containers:", volume), "deployment.ready");
+    let ended = run(&shop("settings").replace("      containers:", volume), "deployment.ready");
     assert_says(&ended, 3, &["does not support volumes of the type nfs"]);
 }
 
@@ -293,25 +300,17 @@ fn a_kind_that_the_chosen_version_lacks_names_the_version_that_has_it() {
 fn a_kind_that_only_the_fallback_lacks_is_not_blamed_on_the_deployment() {
     let policy = "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicy, metadata: {name: a}}";
     let place = Place::with_files(&[("policy.yaml", policy)]);
-    let programs = place.path("programs");
-    std::fs::create_dir(&programs).expect("the directory can be made");
-    for (name, path) in support::releases::control_plane_of(gauntlet_cluster::Kubernetes::PACKAGED) {
-        std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
-    }
-    let mut command = place.command(&["lint", "policy.yaml", "--no-install"]);
-    command.env("GAUNTLET_PROGRAMS", programs).env("GAUNTLET_CACHE_DIR", place.path("empty"));
-    let ended = support::ended(command.output().expect("the program starts"));
+    let found = support::releases::control_plane_of(gauntlet_cluster::Kubernetes::PACKAGED);
+    let ended = with_programs(&place, &mut place.command(&["lint", "policy.yaml", "--no-install"]), found);
     assert_says(&ended, 0, &["using Kubernetes 1.34", "is not checked by an API server"]);
 }
 
 fn a_program_that_looks_ready_between_its_crashes_is_said_to_crash() {
-    live_test::require_root();
-    let crashing = MUTE.replace("[sleep, 1d]", "[sh, -c, 'sleep 4; echo no licence; exit 1']");
-    assert_says(&ended(&Place::new(), &crashing, "deployment.ready"), 1, &["crashe", "exit code 1"]);
+    let crashing = mute().replace("[sleep, 1d]", "[sh, -c, 'sleep 4; echo no licence; exit 1']");
+    assert_says(&run(&crashing, "deployment.ready"), 1, &["crashe", "exit code 1"]);
 }
 
 fn the_loss_of_a_node_is_proven_if_all_its_pods_have_the_host_network() {
-    live_test::require_root();
     let agent = "apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: exporter}
@@ -329,13 +328,12 @@ spec:
 ---
 {apiVersion: v1, kind: Service, metadata: {name: exporter}, spec: {selector: {app: exporter}, ports: [{port: 9100}]}}
 ";
-    assert_says(&ended(&Place::new(), agent, "node.loss"), 0, &["1 passed"]);
+    assert_says(&run(agent, "node.loss"), 0, &["1 passed"]);
 }
 
 fn a_misspelt_official_image_gets_no_stub() {
-    live_test::require_root();
     let manifests = shop("settings").replace("example.com/shop/web:1", "ngnix:1.27");
-    assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
+    assert_says(&run(&manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
 }
 
 /// A Job that runs `script` in `image`, with the host's `directory` mounted at `/host`.
@@ -365,7 +363,6 @@ fn pods_write_to_this_machine_only_where_that_is_allowed() {
 }
 
 fn images_of_tools_have_what_scripts_use() {
-    live_test::require_root();
     let place = Place::new();
     let cron = "echo '* * * * * true' >> /etc/crontabs/root; crontab -l | grep true; \
                 timeout 1 /usr/sbin/crond -f -d 8 || [ $? = 124 ]";
@@ -374,7 +371,7 @@ fn images_of_tools_have_what_scripts_use() {
         ("redis:7-alpine", "/bin/ash -c true; command -v nc; command -v wget".to_owned()),
     ];
     let jobs = jobs.map(|(image, script)| job(image, &script, &place.path("unused")));
-    assert_says(&ended(&place, &jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
+    assert_says(&run(&jobs.concat(), "deployment.ready"), 0, &["1 passed"]);
 }
 
 /// A Job that prints a byte that is not valid UTF-8 and then fails. `fields` are added to its container.
@@ -389,23 +386,20 @@ fn failing_job(fields: &str) -> String {
 }
 
 fn a_failure_to_start_is_reported_under_deployment_ready_whichever_scenario_was_selected() {
-    live_test::require_root();
-    let ended = ended(&Place::new(), &format!("{}---\n{}", shop("settings"), failing_job("")), "release.restart");
+    let ended = run(&format!("{}---\n{}", shop("settings"), failing_job("")), "release.restart");
     assert_says(&ended, 1, &["[deployment.ready] failed", "last words"]);
     assert!(!ended.stderr.contains("[release.restart] failed"), "{}", ended.stderr);
 }
 
 fn a_failure_with_a_generated_value_names_it_and_is_inconclusive() {
-    live_test::require_root();
     let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
-    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 3, &["Gauntlet generated", "vendor/license"]);
+    assert_says(&run(&job, "deployment.ready"), 3, &["Gauntlet generated", "vendor/license"]);
 }
 
 fn a_generated_value_does_not_excuse_a_broken_program() {
-    live_test::require_root();
     let job = failing_job("env: [{name: LICENSE, valueFrom: {secretKeyRef: {name: vendor, key: license}}}]");
     let job = job.replace("echo last words", "echo ImportError: no name cart");
-    assert_says(&ended(&Place::new(), &job, "deployment.ready"), 1, &["ImportError"]);
+    assert_says(&run(&job, "deployment.ready"), 1, &["ImportError"]);
 }
 
 fn scenarios_without_a_cluster_need_no_programs() {
@@ -414,14 +408,8 @@ fn scenarios_without_a_cluster_need_no_programs() {
     std::fs::write(place.path("pod.yaml"), pod).expect("the manifest can be written");
     let mut command = place.command(&["run", "pod.yaml", "--only", "deployment.manifests", "--no-install"]);
     // The run needs an API server to validate the manifests. Give it the control plane's binaries and no other program.
-    let programs = place.path("programs");
-    std::fs::create_dir(&programs).expect("the directory can be made");
-    for (name, path) in support::releases::control_plane() {
-        std::os::unix::fs::symlink(path, programs.join(name)).expect("the link can be made");
-    }
-    command.env("GAUNTLET_PROGRAMS", programs).env("GAUNTLET_CACHE_DIR", place.path("empty"));
-    let output = command.env("PATH", "/nowhere").output().expect("the program starts");
-    assert_says(&support::ended(output), 0, &["1 passed"]);
+    let ended = with_programs(&place, command.env("PATH", "/nowhere"), support::releases::control_plane());
+    assert_says(&ended, 0, &["1 passed"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -38,14 +38,11 @@ fn queue(size: u8) -> String {
     format!("{{apiVersion: example.com/v1, kind: Queue, metadata: {{name: jobs}}, spec: {{size: {size}}}}}\n")
 }
 
-/// Runs a command in a directory with these files.
-pub(super) fn with_files(files: &[(&str, &str)], arguments: &[&str]) -> Ended {
-    Place::with_files(files).gauntlet(arguments)
-}
-
 fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {
     let manifests = format!("{DEFINITION}---\n{}", queue(2));
-    let lint = |options: &[&str]| with_files(&[("all.yaml", &manifests)], &[&["lint", "all.yaml"], options].concat());
+    let lint = |options: &[&str]| {
+        Place::with_files(&[("all.yaml", &manifests)]).gauntlet(&[&["lint", "all.yaml"], options].concat())
+    };
     assert_says(&lint(&[]), 1, &["the size must be odd"]);
     assert_says(&lint(&["--rules-only"]), 0, &["no findings (rules only)"]);
     assert_says(
@@ -58,8 +55,16 @@ fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {
 fn a_resource_for_which_nothing_is_created_is_named_and_inconclusive() {
     live_test::require_root();
     let files = [("operator.yaml", &*format!("{DEFINITION}---{PAUSE}")), ("app.yaml", &queue(3))];
-    let ended =
-        with_files(&files, &["run", "operator.yaml", "app.yaml", "--smoke", "--skip", "manifests", "--nodes", "1"]);
+    let ended = Place::with_files(&files).gauntlet(&[
+        "run",
+        "operator.yaml",
+        "app.yaml",
+        "--smoke",
+        "--skip",
+        "manifests",
+        "--nodes",
+        "1",
+    ]);
     assert_says(&ended, 3, &["nothing was created for Queue", "not tested, since nothing was created for them: Queue"]);
 }
 
@@ -68,10 +73,13 @@ fn a_release_is_qualified_on_each_version_in_one_report() {
     // Kubernetes 1.32 has removed this version of the API.
     let old = "{apiVersion: flowcontrol.apiserver.k8s.io/v1beta3, kind: FlowSchema, metadata: {name: old},
         spec: {priorityLevelConfiguration: {name: global-default}}}";
-    let ended = with_files(
-        &[("all.yaml", &format!("{old}\n---{PAUSE}"))],
-        &["run", "all.yaml", "--smoke", "--kubernetes", "1.34,1.31"],
-    );
+    let ended = Place::with_files(&[("all.yaml", &format!("{old}\n---{PAUSE}"))]).gauntlet(&[
+        "run",
+        "all.yaml",
+        "--smoke",
+        "--kubernetes",
+        "1.34,1.31",
+    ]);
     let says =
         ["deployment.ready@1.34.3 failed", "deployment.ready@1.31.4 passed", "deployment.manifests@1.31.4 passed"];
     assert_says(&ended, 1, &says);
@@ -144,7 +152,7 @@ fn run_store_operator(manifests: &str, only: &str) -> Ended {
     live_test::require_root();
     tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["curl"])).unwrap();
     let arguments = ["run", "all.yaml", "--pull", "never", "--nodes", "1", "--parallel", "1", "--only", only];
-    with_files(&[("all.yaml", manifests)], &arguments)
+    Place::with_files(&[("all.yaml", manifests)]).gauntlet(&arguments)
 }
 
 fn single_pods_of_an_operator_are_one_store_and_get_its_scenario() {

@@ -1,7 +1,7 @@
 //! Non-root users get a verdict too.
 
-use crate::support::host::leftovers_after;
-use crate::support::{Ended, Place, ended, releases};
+use crate::support::host::assert_nothing_is_left;
+use crate::support::{Ended, Place, finish, releases};
 use live_test::ordinary_user::OrdinaryUser;
 
 const POD: &str = "apiVersion: v1
@@ -33,11 +33,10 @@ fn passed(user: &OrdinaryUser, arguments: &[&str]) -> Ended {
     command.arg("run").args(arguments).env("GAUNTLET_STATE_DIR", &state).env("CI", "1").env("GAUNTLET_PULL", "never");
     // Gauntlet unpacks the bundled systems into the cache directory.
     command.env("XDG_CACHE_HOME", user.home().join("cache"));
-    let ended = ended(command.output().expect("the program starts"));
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    let ended = finish(&mut command);
+    ended.assert_code(0);
     let run = ended.stderr.lines().find_map(|line| line.strip_prefix("run ")?.split(':').next());
-    let left = leftovers_after(&state, run.expect("a run prints its id first"), std::time::Duration::from_secs(10));
-    assert!(left.is_empty(), "{left:?}");
+    assert_nothing_is_left(&state, run.expect("a run prints its id first"), std::time::Duration::from_secs(10));
     ended
 }
 
@@ -53,8 +52,7 @@ fn an_ordinary_user_gets_the_verdicts_of_demanding_scenarios() {
     releases::install_for_ordinary_users();
     let place = Place::new();
     // Only root can install the programs that Cordum needs, so a first run as root installs them.
-    let prepared = place.gauntlet(&["run", "cordum", "--only", "deployment.ready"]);
-    assert_eq!(prepared.code, 0, "{}{}", prepared.stdout, prepared.stderr);
+    place.gauntlet(&["run", "cordum", "--only", "deployment.ready"]).assert_code(0);
     let user = OrdinaryUser::with_home(&place.path("home")).expect("a home");
     let ended = passed(&user, &["cordum", "--exact", "--only", &DEMANDING.join(",")]);
     assert!(ended.stdout.contains(&format!("{} passed", DEMANDING.len())), "{}", ended.stdout);

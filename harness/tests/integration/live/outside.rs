@@ -15,24 +15,21 @@ fn clients_are_answered_over_every_protocol() {
     // This test runs alone. Beside other tests, its many TLS clients cannot keep their rate, and the run is
     // inconclusive.
     let ended = ready("only");
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    ended.assert_code(0);
     // Gauntlet skips an endpoint that has no address, so the run could pass without sending any request.
     assert!(!ended.words().contains("skipped: the endpoint"), "{}", ended.stdout);
 }
 
 fn another_certificate_than_that_of_the_ingress_is_found() {
-    let ended = ready("other-certificate");
-    ended.assert_stdout(1, &["the certificate is not that of the Secret"]);
+    ready("other-certificate").assert_stdout(1, &["the certificate is not that of the Secret"]);
 }
 
 fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
-    let ended = ready("refused-route");
-    ended.assert_stdout(1, &["HTTPRoute outside/cart is not accepted"]);
+    ready("refused-route").assert_stdout(1, &["HTTPRoute outside/cart is not accepted"]);
 }
 
 fn a_promise_with_endpoints_that_have_no_address_passes_only_in_part() {
-    let ended = ready("no-address");
-    ended.assert_stdout(0, &["passed, but not all checks ran: outside"]);
+    ready("no-address").assert_stdout(0, &["passed, but not all checks ran: outside"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

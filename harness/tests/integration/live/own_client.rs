@@ -37,7 +37,7 @@ fn assert_script(script: &str, code: i32, texts: &[&str]) -> Place {
 
 /// Asserts that `gauntlet check` reaches this verdict again for the only run in the test's directory.
 fn assert_rechecked(place: &Place, verdict: &str) {
-    let report = place.path("reports").read_dir().unwrap().next().unwrap().unwrap().path();
+    let report = place.only_run("reports");
     assert_says(&place.gauntlet(&["check", &report.display().to_string()]), 0, &[&format!("{verdict}, as before")]);
 }
 

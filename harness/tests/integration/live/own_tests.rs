@@ -9,18 +9,12 @@ fn deployment() -> String {
     in_harness("../docs/own-tests").display().to_string()
 }
 
-/// The JUnit file of the only run in the test's directory.
-fn junit(place: &Place) -> String {
-    let report = place.path("reports").read_dir().unwrap().next().unwrap().unwrap().path();
-    std::fs::read_to_string(report.join("junit.xml")).unwrap()
-}
-
 fn each_example_passes_as_a_junit_case_of_its_own() {
     live_test::require_root();
     let place = Place::new();
     let ended = place.gauntlet(&["run", &deployment(), "--only", "experiment.custom", "--allow-run"]);
     assert_says(&ended, 0, &["PASSED: 5 passed"]);
-    let junit = junit(&place);
+    let junit = place.report("junit.xml");
     assert!(junit.contains(r#"tests="5" skipped="0" errors="0" failures="0""#), "{junit}");
     for name in EXAMPLES {
         assert!(junit.contains(&format!(r#"<testcase name="{name}" "#)), "{name}: {junit}");

@@ -36,7 +36,6 @@ fn a_guarded_store_passes_without_a_warning() {
 }
 
 fn a_blocked_call_fails_a_smoke_test_only_if_the_manifests_state_its_address() {
-    live_test::require_root();
     let objects: Vec<&str> = include_str!("policies.yaml").split("---\n").take(5).collect();
     let unstated = objects.join("---\n");
     assert_ends(&unstated, "--smoke", 0, &["dropped by the ingress rules of NetworkPolicy cart"]);

@@ -1,6 +1,6 @@
 //! Remarks that a run prints about the manifests before it starts a cluster.
 
-use crate::support::Place;
+use crate::support::{Place, deployment};
 
 fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
     // Root is needed because the run first installs any missing programs that the system needs.
@@ -33,17 +33,10 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
 fn a_contract_without_promises_is_compared_with_the_manifests_too() {
     live_test::require_root();
     let place = Place::new();
-    let web = |replicas: u32| {
-        format!(
-            "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: web, namespace: shop}}, \
-             spec: {{replicas: {replicas}, selector: {{matchLabels: {{app: web}}}}, template: {{metadata: \
-             {{labels: {{app: web}}}}, spec: {{containers: [{{name: web, image: example.com/web:1}}]}}}}}}}}\n"
-        )
-    };
+    let web = |replicas| deployment("web", Some(replicas), "containers: [{name: web, image: example.com/web:1}]");
     std::fs::write(place.path("shop.yaml"), web(3)).expect("the manifests can be written");
     for command in [&["init", "shop.yaml"][..], &["init", "--accept", "gauntlet"]] {
-        let ended = place.gauntlet(command);
-        assert_eq!(ended.code, 0, "{}", ended.stderr);
+        place.gauntlet(command).assert_code(0);
     }
     std::fs::write(place.path("shop.yaml"), web(2)).expect("the manifests can be written");
     let ended = place.gauntlet(&["run", "./gauntlet", "--only", "deployment.ready"]);
@@ -63,8 +56,7 @@ fn an_omitted_field_has_the_default_of_the_api_server() {
              objects: [{{kind: Service, has: {{spec: {{sessionAffinity: {affinity}}}}}, promise: affinity}}]\n"
         );
         std::fs::write(place.path("system.yaml"), contract).expect("the contract can be written");
-        let ended = place.gauntlet(&["run", ".", "--only", "deployment.conformance"]);
-        assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+        place.gauntlet(&["run", ".", "--only", "deployment.conformance"]).assert_code(code);
     }
 }
 

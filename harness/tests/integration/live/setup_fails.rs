@@ -12,8 +12,7 @@ fn assert_failed(place: &Place, ended: &Ended, code: i32, says: &[&str]) {
 
 /// Asserts that the JUnit file of the only run contains `element` and the first text in `says`.
 fn assert_reported(place: &Place, element: &str, says: &[&str]) {
-    let run = std::fs::read_dir(place.path("reports")).expect("reports").flatten().next().expect("a run");
-    let junit = std::fs::read_to_string(run.path().join("junit.xml")).expect("a JUnit report");
+    let junit = place.report("junit.xml");
     for expected in [element, says[0]] {
         assert!(junit.contains(expected), "{expected:?} is not in\n{junit}");
     }
@@ -92,7 +91,7 @@ fn a_user_without_subordinate_ids_gets_a_hint() {
     let mut command = std::process::Command::new(program);
     command.args(["run", "pod.yaml"]).current_dir(place.directory.path()).uid(65534).gid(65534);
     command.env("GAUNTLET_STATE_DIR", place.path("state"));
-    let ended = support::ended(command.output().expect("the program starts"));
+    let ended = support::finish(&mut command);
     assert_failed(&place, &ended, 2, &["cannot have an embedded cluster", "hint: run it as root"]);
 }
 

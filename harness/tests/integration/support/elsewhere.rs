@@ -1,6 +1,6 @@
 //! Simulates a user's existing cluster: starts an embedded cluster that tests reach only through its kubeconfig.
 
-use super::{Ended, Place, ended, machine, releases};
+use super::{Ended, Place, finish, machine, releases};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::path::PathBuf;
@@ -23,8 +23,7 @@ impl Elsewhere {
         let kubectl = releases::kubectl();
         tokio::runtime::Runtime::new().expect("a runtime").block_on(machine::require_stores());
         let place = Place::new();
-        let up = place.gauntlet(&["cluster", "up", CLUSTER]);
-        assert_eq!(up.code, 0, "{}{}", up.stdout, up.stderr);
+        place.gauntlet(&["cluster", "up", CLUSTER]).assert_code(0);
         let kubeconfig = place.path("state/clusters").join(CLUSTER).join("kubeconfig").display().to_string();
         Self { place, kubeconfig, kubectl }
     }
@@ -45,7 +44,7 @@ impl Elsewhere {
     }
 
     pub fn run(&self, command: &str, more: &[&str]) -> Ended {
-        ended(self.gauntlet(command, more).output().expect("the program starts"))
+        finish(&mut self.gauntlet(command, more))
     }
 
     pub fn kubectl(&self, arguments: &[&str]) -> String {

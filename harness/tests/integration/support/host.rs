@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Lists the processes, mounts, cgroups and state files that the state directory or the run still has on the host.
-pub fn leftovers(state: &Path, run: &str) -> Vec<String> {
+fn leftovers(state: &Path, run: &str) -> Vec<String> {
     let mut left = processes(state);
     let mounts = std::fs::read_to_string("/proc/self/mountinfo").expect("mounts can be read");
     let here = state.to_str().expect("a temporary path is text");
@@ -18,14 +18,12 @@ pub fn leftovers(state: &Path, run: &str) -> Vec<String> {
     left
 }
 
-/// Polls until there are no leftovers or the deadline has passed, and returns those that remain.
-pub fn leftovers_after(state: &Path, run: &str, deadline: Duration) -> Vec<String> {
+/// Asserts that the run has no leftovers, at the latest when `deadline` has passed.
+#[track_caller]
+pub fn assert_nothing_is_left(state: &Path, run: &str, deadline: Duration) {
     let until = Instant::now() + deadline;
-    loop {
-        let left = leftovers(state, run);
-        if left.is_empty() || Instant::now() >= until {
-            return left;
-        }
+    while let left @ [_, ..] = &leftovers(state, run)[..] {
+        assert!(Instant::now() < until, "this was left:\n{}", left.join("\n"));
         std::thread::sleep(Duration::from_millis(50));
     }
 }

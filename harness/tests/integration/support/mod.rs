@@ -24,6 +24,11 @@ impl Ended {
         words(&format!("{}{}", self.stdout, self.stderr))
     }
 
+    #[track_caller]
+    pub fn assert_code(&self, code: i32) {
+        assert_eq!(self.code, code, "{}{}", self.stdout, self.stderr);
+    }
+
     /// Asserts the exit code, and that standard output has each of these texts.
     #[track_caller]
     pub fn assert_stdout(&self, code: i32, texts: &[&str]) {
@@ -38,8 +43,8 @@ impl Ended {
 
     /// Asserts the exit code, and that `output` has each of these texts, wherever its lines are wrapped.
     #[track_caller]
-    pub fn assert_in(&self, output: &str, code: i32, texts: &[&str]) {
-        assert_eq!(self.code, code, "{}{}", self.stdout, self.stderr);
+    fn assert_in(&self, output: &str, code: i32, texts: &[&str]) {
+        self.assert_code(code);
         let unwrapped = words(output);
         for text in texts {
             let is_found = output.contains(text) || unwrapped.contains(&words(text));
@@ -49,7 +54,7 @@ impl Ended {
 }
 
 /// A text with single spaces between its words.
-fn words(text: &str) -> String {
+pub fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -106,7 +111,22 @@ impl Place {
     }
 
     pub fn gauntlet(&self, arguments: &[&str]) -> Ended {
-        ended(self.command(arguments).output().expect("the program starts"))
+        finish(&mut self.command(arguments))
+    }
+
+    /// Runs `gauntlet` with the words of this line as its arguments.
+    pub fn run_line(&self, line: &str) -> Ended {
+        self.gauntlet(&Vec::from_iter(line.split(' ')))
+    }
+
+    /// The directory of the only run below `reports`.
+    pub fn only_run(&self, reports: &str) -> PathBuf {
+        self.path(reports).read_dir().expect("reports").flatten().next().expect("a run").path()
+    }
+
+    /// A file in the report of the only run.
+    pub fn report(&self, file: &str) -> String {
+        std::fs::read_to_string(self.only_run("reports").join(file)).expect(file)
     }
 
     /// Copies a bundled system here, for changes to its files.
@@ -163,9 +183,26 @@ pub fn run_until(mut command: Command, moment: &str) -> (String, Child) {
     panic!("the run ended with {ended} before it reached `{moment}`:\n{printed}");
 }
 
-pub fn signal(run: &Child, signal: Signal) {
+/// Sends a signal to a run, and returns the exit code with which it ends.
+pub fn end_with(run: &mut Child, signal: Signal) -> Option<i32> {
     let process = Pid::from_raw(i32::try_from(run.id()).expect("a process id"));
     kill(process, signal).expect("the run can be signalled");
+    run.wait().expect("the run ends").code()
+}
+
+/// A Deployment in the namespace `shop`. `pod` is the spec of its pods, as a line of YAML.
+pub fn deployment(name: &str, replicas: Option<u32>, pod: &str) -> String {
+    let replicas = replicas.map(|count| format!("replicas: {count}, ")).unwrap_or_default();
+    format!(
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}, namespace: shop}}\n\
+         spec: {{{replicas}selector: {{matchLabels: {{app: {name}}}}}, \
+         template: {{metadata: {{labels: {{app: {name}}}}}, spec: {{{pod}}}}}}}\n"
+    )
+}
+
+/// Runs a command to its end.
+pub fn finish(command: &mut Command) -> Ended {
+    ended(command.output().expect("the program starts"))
 }
 
 pub fn ended(output: Output) -> Ended {

@@ -184,8 +184,6 @@ fn every_service_answers_on_its_ports_and_ends_on_term() {
 }
 
 fn http_client() -> reqwest::Client {
-    // An error only means that the crypto provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy().build().unwrap()
 }
 
@@ -275,10 +273,7 @@ fn dashboard_starts_where_there_are_no_certificate_authorities() {
 }
 
 fn unknown_service_is_a_usage_error_with_a_suggestion() {
-    let output = std::process::Command::new(PROGRAM).args(["stub", "gatway"]).output().unwrap();
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains("gateway"), "{stderr}");
+    crate::support::finish(std::process::Command::new(PROGRAM).args(["stub", "gatway"])).assert_stderr(2, &["gateway"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -1,7 +1,7 @@
 //! Tests that the healthy bundled systems pass `gauntlet run`. The large systems run all of their scenarios. Selected
 //! runs on other overlays cover the remaining scenarios, stores and ways to reload a certificate.
 
-use crate::support::{Ended, Place, ended};
+use crate::support::{Place, finish};
 use live_test::Test;
 use std::path::Path;
 
@@ -36,8 +36,7 @@ fn passes(name: &str, system: &'static str, options: String) -> Test {
         let mut command = place.command(&["run", system, "--parallel", "1"]);
         command.args(options.split(' '));
         command.arg("--report").arg(Path::new(env!("CARGO_TARGET_TMPDIR")).join("reports"));
-        let Ended { code, stdout, stderr } = ended(command.output().expect("the program starts"));
-        assert_eq!(code, 0, "{stderr}{stdout}");
+        finish(&mut command).assert_code(0);
     });
     // Cordum's tests run alone. Its clients keep one CPU busy, and without a second CPU its stores are slower than its
     // contract promises.

@@ -21,27 +21,13 @@ use std::time::Duration;
 
 #[derive(Default)]
 pub struct Ineffective {
-    real: Embedded,
+    pub real: Embedded,
     /// Capabilities that this provider's clusters do not report.
-    without: BTreeSet<Capability>,
+    pub without: BTreeSet<Capability>,
     /// Whether pod deletions and workload restarts are ignored too.
-    pods_stay: bool,
+    pub pods_stay: bool,
     /// Whether the clusters report no worker nodes. A scenario then has no node to drain.
-    has_no_workers: bool,
-}
-
-impl Ineffective {
-    pub fn where_pods_stay() -> Self {
-        Self { pods_stay: true, ..Self::default() }
-    }
-
-    pub fn without_workers() -> Self {
-        Self { has_no_workers: true, ..Self::default() }
-    }
-
-    pub fn without(capability: Capability) -> Self {
-        Self { without: [capability].into(), ..Self::default() }
-    }
+    pub has_no_workers: bool,
 }
 
 struct IneffectiveCluster {

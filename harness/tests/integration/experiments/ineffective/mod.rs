@@ -60,7 +60,8 @@ fn is_inconclusive(verdict: &Verdict, is_expected: impl Fn(&Reason) -> bool) -> 
 }
 
 fn a_drain_without_a_node_is_inconclusive() -> Result<(), Failed> {
-    let judged = run(&Case::bundled("guestbook")?, "drain.nodes", Ineffective::without_workers())?;
+    let provider = Ineffective { has_no_workers: true, ..Ineffective::default() };
+    let judged = run(&Case::bundled("guestbook")?, "drain.nodes", provider)?;
     let errors = judged.verdict.errors();
     let is_expected = matches!(&errors[..], [Reason::Error { message }] if message.starts_with("no node that may"));
     judged.expect(is_expected, "an inconclusive result, since there is no node to drain")
@@ -69,13 +70,14 @@ fn a_drain_without_a_node_is_inconclusive() -> Result<(), Failed> {
 fn the_matrix_is_inconclusive_where_policies_are_not_enforced() -> Result<(), Failed> {
     let capability = Capability::EnforcePolicies;
     let expected = Verdict::Skipped { reason: SkipReason::Unsuited { capability } }.required();
-    let judged = run(&Case::small("guarded-redis")?, "network.matrix", Ineffective::without(capability))?;
+    let provider = Ineffective { without: [capability].into(), ..Ineffective::default() };
+    let judged = run(&Case::small("guarded-redis")?, "network.matrix", provider)?;
     judged.expect(judged.verdict == expected, &format!("{expected:?}"))
 }
 
 pub fn tests() -> Vec<Test> {
     let of_the_cluster = OF_THE_CLUSTER.iter().map(|fault| fault.test(Ineffective::default()));
-    let of_pods = OF_PODS.iter().map(|fault| fault.test(Ineffective::where_pods_stay()));
+    let of_pods = OF_PODS.iter().map(|fault| fault.test(Ineffective { pods_stay: true, ..Ineffective::default() }));
     let others = live_test::tests![
         a_drain_without_a_node_is_inconclusive,
         the_matrix_is_inconclusive_where_policies_are_not_enforced

@@ -14,8 +14,7 @@ fn assert_ends(file: &str, code: i32, says: &[&str]) {
     let place = Place::new();
     let path = format!("{DIRECTORY}/{file}");
     let ended = place.gauntlet(&["run", &path, "--only", "pod.kill", "--nodes", "1", "--ideal", "--verbose"]);
-    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    ended.assert_in(&words, code, says);
+    ended.assert_stdout(code, says);
     let found = Command::new("grep").args(["-rE", SECRETS]).arg(place.path("reports")).output().unwrap();
     assert_eq!(found.status.code(), Some(1), "{found:?}");
 }

@@ -3,7 +3,7 @@
 use super::build::Image;
 use super::servers::Registry;
 use super::{assert_says, layers, only_getting, run, start};
-use crate::support::{Place, ended};
+use crate::support::{Place, ended, finish};
 use std::process::Stdio;
 
 fn two_runs_pull_at_once_and_a_third_needs_no_registry() {
@@ -29,7 +29,7 @@ fn the_cache_keeps_its_limit_and_can_be_emptied() {
     for (name, expected) in [("a", 1), ("b", 2), ("c", 2)] {
         Image::with_data(name, 900).save("shop/web:1", &place.path(name));
         let mut command = start(&place, &only_getting("shop/web:1"), &["--image-archive", name]);
-        assert_says(&ended(command.env("GAUNTLET_IMAGE_CACHE_MIB", "2").output().unwrap()), 3, &["from the archive"]);
+        assert_says(&finish(command.env("GAUNTLET_IMAGE_CACHE_MIB", "2")), 3, &["from the archive"]);
         assert_eq!(layers(&place), expected, "after {name}");
     }
     assert_says(&place.gauntlet(&["clean", "--images"]), 0, &["removed 2 MiB of images"]);

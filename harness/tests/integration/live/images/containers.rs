@@ -2,7 +2,7 @@
 
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, manifests};
-use crate::support::{Place, ended, releases};
+use crate::support::{Place, finish, releases};
 use live_test::ordinary_user::OrdinaryUser;
 use serde_json::json;
 use std::path::Path;
@@ -49,7 +49,7 @@ fn judge(directory: &Path, mut gauntlet: Command, memory_limit: Option<&str>) {
     }
     std::fs::write(directory.join("web.yaml"), manifests(&[deployment("web", container)])).unwrap();
     gauntlet.args(["run", "web.yaml", "--smoke", "--nodes", "1", "--image-archive", "layout", "--pull", "never"]);
-    let ended = ended(gauntlet.output().unwrap());
+    let ended = finish(&mut gauntlet);
     assert_says(&ended, 0, &["2 passed,", &format!("shop/web:1: {} from the archive layout", image.digest())]);
 }
 

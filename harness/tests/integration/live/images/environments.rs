@@ -3,7 +3,7 @@
 use super::build::{Image, Layer, MANIFEST};
 use super::servers::Registry;
 use super::{assert_says, deployment, manifests, start};
-use crate::support::{Place, ended, releases};
+use crate::support::{Place, finish, releases};
 use serde_json::json;
 use std::io::Write;
 use std::os::unix::fs::symlink;
@@ -37,7 +37,7 @@ fn pulls_use_the_proxy_and_the_local_cluster_does_not() {
     let web = [deployment("web", json!({"image": "registry.invalid/shop/web:1"}))];
     let mut command = start(&place, &web, &["--pull", "always", "--insecure-registry", "registry.invalid"]);
     command.envs(["HTTPS_PROXY", "HTTP_PROXY", "all_proxy"].map(|name| (name, &proxy))).env("NO_PROXY", "a, ,<local>");
-    assert_says(&ended(command.output().unwrap()), 0, &["1 passed", "from the registry registry.invalid"]);
+    assert_says(&finish(&mut command), 0, &["1 passed", "from the registry registry.invalid"]);
     assert_eq!(requests.try_iter().find(|line| !line.starts_with("GET http://registry.invalid/")), None);
 }
 
@@ -56,7 +56,7 @@ fn an_existing_cluster_is_reached_through_the_proxy_unless_it_is_local() {
         std::fs::write(place.path("file"), file.to_string()).unwrap();
         let mut command =
             place.command(&["run", "cordum", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "file"]);
-        let ended = ended(command.env("HTTPS_PROXY", &proxy).output().unwrap());
+        let ended = finish(command.env("HTTPS_PROXY", &proxy));
         assert_says(&ended, 2, &[if expected.is_some() { "went to the proxy 127.0.0.1" } else { "refused" }]);
         assert_eq!(requests.try_iter().last().as_deref(), expected);
         assert!(!ended.stderr.contains("ann:"), "{}", ended.stderr);
@@ -78,7 +78,7 @@ fn without_apt_a_contract_with_packaged_programs_gets_the_official_images() {
     let run = |pull: &str| {
         let mut command = place.command(&["run", ".", "--nodes", "1", "--ideal", "--only", "deployment.ready"]);
         command.args(["--insecure-registry", &registry.host]).env("PATH", programs.path()).env("GAUNTLET_PULL", pull);
-        ended(command.output().unwrap())
+        finish(&mut command)
     };
     assert_says(&run("never"), 2, &["hint: dnf install redis", "the pull policy is `never`"]);
     assert_says(&run(""), 0, &["using the official images", "1 passed", &image.digest()]);

@@ -3,7 +3,7 @@
 
 use super::verdicts::with_script;
 use super::{assert_says, run, start};
-use crate::support::{Ended, Place, ended};
+use crate::support::{Ended, Place, finish};
 use gauntlet_cluster::host::programs;
 use serde_json::{Value, json};
 use std::fs::{self, Permissions};
@@ -17,7 +17,7 @@ fn called_by(script: &str, command: &Command) -> Ended {
     let mut caller = Command::new("unshare");
     caller.args(["--mount", "bash", "-ec", script, "caller"]).arg(command.get_program()).args(command.get_args());
     caller.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    ended(caller.current_dir(command.get_current_dir().unwrap()).output().unwrap())
+    finish(caller.current_dir(command.get_current_dir().unwrap()))
 }
 
 /// A Job that runs the image once. `container` has extra fields for the Job's container.

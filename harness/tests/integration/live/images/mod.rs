@@ -25,7 +25,7 @@ mod servers;
 mod unusual;
 mod verdicts;
 
-use crate::support::{Ended, Place, assert_says, ended};
+use crate::support::{Ended, Place, assert_says, finish};
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -53,7 +53,7 @@ fn start(place: &Place, objects: &[Value], options: &[&str]) -> Command {
 }
 
 fn run(place: &Place, objects: &[Value], options: &[&str]) -> Ended {
-    ended(start(place, objects, options).output().unwrap())
+    finish(&mut start(place, objects, options))
 }
 
 /// Objects that make a run fetch `image` and then stop before it starts a cluster, because a second image is missing.

@@ -17,12 +17,13 @@ const PASSWORD: &str = "correct-horse-41";
 const HTPASSWD: &str = "ann:$2y$04$abcdefghijklmnopqrstuuRehCozjqA11xHg4GZgFSKzqZyjZdMRS\n";
 const BASIC: &str = "YW5uOmNvcnJlY3QtaG9yc2UtNDE=";
 
-/// A registry with the image `shop/web:1`.
-fn filled(place: &Place) -> (Registry, Image) {
-    let registry = Registry::start(place, |_| {});
+/// A test directory, and a registry with the image `shop/web:1`.
+fn filled() -> (Place, Registry, Image) {
+    let place = Place::new();
+    let registry = Registry::start(&place, |_| {});
     let image = Image::with_data("web", 256);
     registry.push("1", &image);
-    (registry, image)
+    (place, registry, image)
 }
 
 /// Starts a run that pulls `HOST/shop/web` over plain HTTP. `version` is `:TAG` or `@DIGEST`.
@@ -35,8 +36,7 @@ fn configure_docker(place: &Place, config: serde_json::Value) {
 }
 
 fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
-    let place = Place::new();
-    let (registry, image) = filled(&place);
+    let (place, registry, image) = filled();
     let other = Image::with_data("other", 1);
     let host = &registry.host;
     let pulled = format!("{} from the registry {}", image.digest(), registry.host);
@@ -60,14 +60,12 @@ fn an_image_is_pulled_by_tag_by_digest_for_this_platform_and_from_a_mirror() {
 }
 
 fn a_tag_that_does_not_exist_fails_with_the_words_of_the_registry() {
-    let place = Place::new();
-    let (registry, _) = filled(&place);
+    let (place, registry, _) = filled();
     assert_says(&pull(&place, &registry.host, ":2"), 1, &["web does not start", "says: manifest unknown"]);
 }
 
 fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
-    let place = Place::new();
-    filled(&place);
+    let (place, _, _) = filled();
     std::fs::write(place.path("htpasswd"), HTPASSWD).unwrap();
     let auth = json!({"htpasswd": {"realm": "shop", "path": place.path("htpasswd")}});
     let registry = Registry::start(&place, |config| config["auth"] = auth);
@@ -95,7 +93,7 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
     let objects = only_getting(&format!("{host}/shop/web:1"));
     let mut command = super::start(&place, &objects, &["--pull", "always", "--insecure-registry", host]);
     command.env("PATH", format!("{}:{}", place.directory.path().display(), std::env::var("PATH").unwrap()));
-    assert_says(&crate::support::ended(command.output().unwrap()), 3, &[&pulled]);
+    assert_says(&crate::support::finish(&mut command), 3, &[&pulled]);
 
     let mut search = std::process::Command::new("grep");
     let found = search.args(["-rlF", "-e", PASSWORD, "-e", BASIC]).arg(place.path("reports")).output().unwrap();
@@ -103,8 +101,7 @@ fn a_password_comes_from_a_pull_secret_or_from_docker_and_reaches_no_report() {
 }
 
 fn a_token_is_fetched_from_the_service_that_the_registry_names() {
-    let place = Place::new();
-    let (registry, _) = filled(&place);
+    let (place, registry, _) = filled();
     let host = registry.front(|head, response, client| {
         let realm = format!("Bearer realm=\"http://{}/token\",service=\"shop\"", client.local_addr().unwrap());
         let _ = match head {
@@ -121,8 +118,7 @@ fn a_token_is_fetched_from_the_service_that_the_registry_names() {
 }
 
 fn a_private_authority_and_plain_http_are_used_only_where_they_are_allowed() {
-    let place = Place::new();
-    let (plain, _) = filled(&place);
+    let (place, plain, _) = filled();
     let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     std::fs::write(place.path("ca.pem"), certified.cert.pem()).unwrap();
     std::fs::write(place.path("key.pem"), certified.signing_key.serialize_pem()).unwrap();
@@ -139,8 +135,7 @@ fn a_private_authority_and_plain_http_are_used_only_where_they_are_allowed() {
 }
 
 fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progress() {
-    let place = Place::new();
-    let (registry, image) = filled(&place);
+    let (place, registry, image) = filled();
     let layer = digest(&image.blobs[1]);
     let middle = image.blobs[1].len() / 2;
     let front = |change: fn(&mut Vec<u8>, usize, &mut std::net::TcpStream)| {
@@ -169,8 +164,7 @@ fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progre
 }
 
 fn every_request_of_a_pull_may_fail_once() {
-    let place = Place::new();
-    let (registry, image) = filled(&place);
+    let (place, registry, image) = filled();
     let layer = digest(&image.blobs[1]);
     let seen = Arc::new(Mutex::new(HashSet::new()));
     let host = registry.front(move |head, response, client| {
@@ -209,8 +203,7 @@ fn nothing_runs_in_place_of_an_image_whose_registry_is_busy() {
 }
 
 fn a_server_to_which_a_registry_redirects_gets_no_password() {
-    let place = Place::new();
-    let (registry, _) = filled(&place);
+    let (place, registry, _) = filled();
     let storage = registry.front(|head, response, client| match head.contains(BASIC) {
         true => drop(write!(client, "HTTP/1.0 400 Bad Request\r\n\r\n")),
         false => drop(client.write_all(&response)),
@@ -227,8 +220,7 @@ fn a_server_to_which_a_registry_redirects_gets_no_password() {
 }
 
 fn a_manifest_with_another_digest_is_refused() {
-    let place = Place::new();
-    let (registry, image) = filled(&place);
+    let (place, registry, image) = filled();
     let other = Image::with_data("other", 1).manifest;
     let host =
         registry.front(move |_, _, client| drop(client.write_all(&[b"HTTP/1.0 200 OK\r\n\r\n", &other[..]].concat())));

@@ -17,7 +17,7 @@ fn an_image_that_was_rebuilt_under_its_tag_is_rolled_out_and_judged() {
     let objects = ["web", "worker"].map(|name| deployment(name, json!({"image": format!("shop/{name}:1")})));
     std::fs::write(place.path("shop.yaml"), manifests(&objects)).unwrap();
     let command = "run shop.yaml --reuse --nodes 1 --ideal --only pod.kill --image-archive web --image-archive worker";
-    let run = || place.gauntlet(&Vec::from_iter(command.split(' ')));
+    let run = || place.run_line(command);
 
     build("web", "exec sleep 3600");
     build("worker", "exec sleep 3600");

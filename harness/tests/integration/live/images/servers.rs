@@ -41,7 +41,6 @@ impl Registry {
 
     #[tokio::main(flavor = "current_thread")]
     pub async fn put(&self, name: &str, tag: &str, media_type: &str, manifest: &[u8], blobs: &[Vec<u8>]) {
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let repository = format!("http://{}/v2/{name}", self.host);
         for blob in blobs {

@@ -20,8 +20,7 @@ fn an_image_that_crashes_fails_with_its_log() {
     let web = deployment("web", json!({"image": "shop/web:released"}));
     let ended = run(&place, &[web], &["--image-archive", "layout", "--image", "shop/web=shop/web:1"]);
     assert_says(&ended, 1, &["exit code 3", "no table of prices"]);
-    let run = std::fs::read_dir(place.path("reports")).unwrap().next().unwrap().unwrap().path();
-    let junit = std::fs::read_to_string(run.join("junit.xml")).unwrap();
+    let junit = place.report("junit.xml");
     assert!(junit.contains(",images="), "the full rerun command lacks the digest of the images: {junit}");
 }
 

@@ -1,7 +1,6 @@
 //! Tests objects that controllers create, and Services that stand in for hosts outside of the cluster.
 
-use super::operators::with_files;
-use crate::support::{Ended, assert_says};
+use crate::support::{Ended, Place, assert_says};
 use gauntlet_cluster::host::apt;
 
 const CONTROLLER: &str = include_str!("controller.yaml");
@@ -13,7 +12,7 @@ fn run(files: &[(&str, &str)], only: &str) -> Ended {
     tokio::runtime::Runtime::new().unwrap().block_on(apt::install(&["curl"])).unwrap();
     let mut arguments = vec!["run", "--pull", "never", "--parallel", "1", "--only", only];
     arguments.extend(files.iter().map(|(name, _)| *name));
-    with_files(files, &arguments)
+    Place::with_files(files).gauntlet(&arguments)
 }
 
 fn bare_pods_and_late_workloads_are_disturbed_and_settings_are_not_awaited() {
@@ -69,7 +68,7 @@ fn a_rule_for_pods_does_not_pass_for_one_that_leads_outside() {
 }
 
 fn a_replacement_is_refused_where_pods_would_reach_the_real_host() {
-    let ended = with_files(&[REPLACEMENT, SHOP], &["run", REPLACEMENT.0, SHOP.0, "--cluster", "kind"]);
+    let ended = Place::with_files(&[REPLACEMENT, SHOP]).gauntlet(&["run", REPLACEMENT.0, SHOP.0, "--cluster", "kind"]);
     assert_says(&ended, 2, &["pods would reach the real host"]);
 }
 

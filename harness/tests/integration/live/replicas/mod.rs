@@ -1,7 +1,7 @@
 //! Tests replicated stores without a contract. Each healthy store has variants that are broken in one place.
 
 use super::coverage::assert_ends;
-use crate::support::Place;
+use crate::support::{Ended, Place, words};
 
 const VALKEY: &str = include_str!("valkey.yaml");
 const SENTINEL: &str = include_str!("sentinel.yaml");
@@ -11,15 +11,19 @@ const POSTGRES: &str = include_str!("postgres.yaml");
 const REDIS_FAILOVER: &str = "--only redis.failover --verbose";
 const POSTGRES_FAILOVER: &str = "--only postgres.failover";
 
-fn an_empty_primary_that_wipes_its_replica_fails() {
+/// Runs `gauntlet run` with these arguments on one node, in a directory with these files.
+fn run(files: &[(&str, &str)], arguments: &str) -> Ended {
     live_test::require_root();
+    Place::with_files(files).run_line(&format!("run {arguments} --nodes 1 --ideal"))
+}
+
+fn an_empty_primary_that_wipes_its_replica_fails() {
     let broken = VALKEY.replace("--dir /data", "--dir /tmp").replace("valkey/valkey:9", "redis:7");
     let says = ["that all its replicas had"];
     assert_ends(&broken.replace("valkey", "redis"), REDIS_FAILOVER, 1, &says);
 }
 
 fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
-    live_test::require_root();
     assert_ends(VALKEY, REDIS_FAILOVER, 0, &["not tested: a failover of cart"]);
     let broken = VALKEY.replace("cart 6379", "cart 6380");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["cart-replica-0 does not replicate"]);
@@ -28,7 +32,6 @@ fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
 }
 
 fn a_declared_replica_that_runs_as_a_primary_fails_whatever_its_name() {
-    live_test::require_root();
     let unread =
         VALKEY.replace("exec valkey-server --replicaof cart 6379", "echo replicaof cart 6379 >/tmp/x; valkey-server");
     let says = ["cart-2 is configured as a replica of cart"];
@@ -36,24 +39,18 @@ fn a_declared_replica_that_runs_as_a_primary_fails_whatever_its_name() {
 }
 
 fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
-    live_test::require_root();
-    let place = Place::new();
-    std::fs::write(place.path("system.yaml"), include_str!("listed.yaml")).unwrap();
-    std::fs::write(place.path("shop.yaml"), VALKEY.replace("cart 6379", "cart 6380")).unwrap();
-    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover"]);
-    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    ended.assert_in(&words, 1, &["cart-replica-0 does not replicate"]);
+    let files =
+        [("system.yaml", include_str!("listed.yaml")), ("shop.yaml", &VALKEY.replace("cart 6379", "cart 6380"))];
+    run(&files, ". --only redis.failover").assert_stdout(1, &["cart-replica-0 does not replicate"]);
 }
 
 fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
-    live_test::require_root();
     assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
     let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over"]);
 }
 
 fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
-    live_test::require_root();
     assert_ends(POSTGRES, POSTGRES_FAILOVER, 0, &["not tested: a failover of orders"]);
     for (right, wrong, says) in [
         ("/data/primary", "/tmp/primary", "that all its replicas had"),
@@ -64,7 +61,6 @@ fn a_postgres_without_a_manager_must_replicate_and_return_with_its_data() {
 }
 
 fn a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service() {
-    live_test::require_root();
     assert_ends(&VALKEY.replace("cart 6379", "cart 6380"), "--smoke", 1, &["cart-replica-0 does not replicate"]);
     let separate = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: cache}, spec: {replicas: 2, \
         selector: {matchLabels: {app: cache}}, template: {metadata: {labels: {app: cache}}, \
@@ -74,7 +70,6 @@ fn a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service() 
 }
 
 fn independent_primaries_behind_a_proxy_fail() {
-    live_test::require_root();
     assert_ends(BALANCED, "--smoke", 1, &["the Service front sends clients to primaries"]);
 }
 
@@ -86,37 +81,30 @@ fn single_redis_behind(script: &str) -> String {
 }
 
 fn a_smoke_test_finds_a_dead_proxy_in_front_of_a_single_server() {
-    live_test::require_root();
     let manifests = single_redis_behind("exec nc -ll -p 7000 -e sh -c 'exec nc cache-0.cache 6380 2>/dev/null'");
     assert_ends(&manifests, "--smoke", 1, &["front is a proxy of cache, and closes every connection"]);
 }
 
 fn a_proxy_that_keeps_the_address_of_a_replaced_pod_fails() {
-    live_test::require_root();
     let script = r#"until [ -n "$ip" ]; do
           ip=$( (echo CLIENT INFO; sleep 1) | nc cache-0.cache 6379 | sed -n 's/.* laddr=\([0-9.]*\):.*/\1/p')
         done
         exec nc -ll -p 7000 -e sh -c "exec nc $ip 6379 2>/dev/null""#;
     let manifests = single_redis_behind(script);
     let test = "steps: [{faults: [{kill: cache}]}]";
-    let place = Place::with_files(&[("shop.yaml", &manifests), ("gauntlet-tests/replace-cache.yaml", test)]);
-    let ended = place.gauntlet(&["run", "shop.yaml", "--nodes", "1", "--ideal", "--only", "replace-cache"]);
-    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    ended.assert_in(&words, 1, &["via-front", "front did not serve its clients"]);
-    assert!(!words.contains("redis did not serve"), "{words}");
+    let files = [("shop.yaml", manifests.as_str()), ("gauntlet-tests/replace-cache.yaml", test)];
+    let ended = run(&files, "shop.yaml --only replace-cache");
+    ended.assert_stdout(1, &["via-front", "front did not serve its clients"]);
+    assert!(!words(&ended.stdout).contains("redis did not serve"), "{}", ended.stdout);
 }
 
 fn independent_mariadb_servers_behind_one_service_fail() {
-    live_test::require_root();
     let contract = "{overlays: {shop: {path: shop.yaml}}, packagedPrograms: true}";
-    let place = Place::with_files(&[("system.yaml", contract), ("shop.yaml", include_str!("mariadb.yaml"))]);
-    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--smoke"]);
-    let words = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    ended.assert_in(&words, 1, &["the Service users sends clients to primaries"]);
+    let files = [("system.yaml", contract), ("shop.yaml", include_str!("mariadb.yaml"))];
+    run(&files, ". --smoke").assert_stdout(1, &["the Service users sends clients to primaries"]);
 }
 
 fn a_client_writes_through_a_connection_pooler() {
-    live_test::require_root();
     assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler replaced writes"]);
 }
 
@@ -134,38 +122,31 @@ fn assert_proxy_is_tested(server: &str, host: &str, port: u16) {
 }
 
 fn a_client_writes_through_a_proxy_of_etcd() {
-    live_test::require_root();
     let (etcd, _) = include_str!("../backups/etcd.yaml").split_once("---\napiVersion: v1\nkind: Persistent").unwrap();
     assert_proxy_is_tested(etcd, "keys", 2379);
 }
 
 fn a_client_publishes_through_a_proxy_of_jetstream() {
-    live_test::require_root();
     assert_proxy_is_tested(include_str!("jetstream.yaml"), "events", 4222);
 }
 
 fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
-    live_test::require_root();
     let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus:4222"));
     assert_ends(&manifests, "--only nats.peer-loss", 0, &["front replaced writes"]);
 }
 
 fn a_proxy_that_knows_only_one_member_fails() {
-    live_test::require_root();
     let manifests = format!("{}{}", include_str!("sentinel.yaml"), proxy(6379, "queue-0.queue:6379"));
     assert_ends(&manifests, "--only redis.failover", 1, &["front did not serve its clients"]);
 }
 
 fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
-    live_test::require_root();
     let manifests = format!("{VALKEY}{}", proxy(6379, "cart:6379"));
-    let place = Place::with_files(&[("system.yaml", include_str!("listed.yaml")), ("shop.yaml", &manifests)]);
-    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover", "--verbose"]);
-    ended.assert_in(&ended.stdout, 0, &["via-front"]);
+    let files = [("system.yaml", include_str!("listed.yaml")), ("shop.yaml", &manifests)];
+    run(&files, ". --only redis.failover --verbose").assert_stdout(0, &["via-front"]);
 }
 
 fn messages_cross_the_routes_of_nats_servers_that_have_only_a_service() {
-    live_test::require_root();
     assert_ends(include_str!("broker.yaml"), "--only nats.peer-loss", 0, &["PASSED"]);
 }
 

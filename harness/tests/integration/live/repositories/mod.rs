@@ -1,6 +1,5 @@
 //! Tests runs on GitOps repositories, and that objects are applied in the order that Flux and Argo CD use.
 
-use super::operators::with_files;
 use crate::support::{Ended, Place, assert_says, copy_directory, in_harness};
 
 const WAVES: &str = include_str!("waves.yaml");
@@ -41,7 +40,7 @@ fn only_a_hook_may_have_a_generated_name() {
 
 fn lint_finds_a_wave_that_needs_a_later_one() {
     let manifests = WAVES.replace("\"-1\"", "\"1\"");
-    let ended = with_files(&[("all.yaml", &manifests)], &["lint", "all.yaml", "--rules-only"]);
+    let ended = Place::with_files(&[("all.yaml", &manifests)]).gauntlet(&["lint", "all.yaml", "--rules-only"]);
     assert_says(&ended, 1, &["ConfigMap pages, which Argo CD applies only after them"]);
 }
 

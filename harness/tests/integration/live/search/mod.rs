@@ -1,7 +1,6 @@
 //! Tests `gauntlet search` on a server whose defect shows only after two faults. Also tests the experiment steps that
 //! only a search uses.
 
-use super::operators::with_files;
 use crate::support::{Place, assert_says};
 
 const INDEX: &str = include_str!("index.yaml");
@@ -24,7 +23,7 @@ fn system() -> Place {
 }
 
 fn a_search_refuses_the_options_that_select_scenarios() {
-    let ended = with_files(&[("index.yaml", INDEX)], &["search", "index.yaml", "--only", "pod.kill"]);
+    let ended = Place::with_files(&[("index.yaml", INDEX)]).gauntlet(&["search", "index.yaml", "--only", "pod.kill"]);
     assert_says(&ended, 2, &["a search has no option `--only`"]);
 }
 
@@ -33,8 +32,7 @@ fn a_finding_is_shrunk_to_a_file_that_fails_on_the_defect_and_passes_on_its_fix(
     let ended =
         place.gauntlet(&["search", "./index", "--for", "3m", "--seed", "1", "--nodes", "1", "--report", "found"]);
     assert_says(&ended, 1, &["did not return to its steady state", "found-1.yaml has ", "1 finding"]);
-    let run = std::fs::read_dir(place.path("found")).unwrap().next().unwrap().unwrap().path();
-    let file = run.join("found-1.yaml").display().to_string();
+    let file = place.only_run("found").join("found-1.yaml").display().to_string();
     assert_eq!(std::fs::read_to_string(&file).unwrap().matches("- {").count(), 2);
     for (overlay, code, says) in [("broken", 1, "1 failed"), ("fixed", 0, "1 passed")] {
         assert_says(&place.gauntlet(&["run", "./index", "--overlay", overlay, "--schedule", &file]), code, &[says]);
@@ -59,8 +57,7 @@ fn passes(place: &Place, deployment: &[&str], steps: &str) -> String {
     std::fs::write(place.path("steps.yaml"), format!("steps: [{steps}]")).unwrap();
     let ended = place.gauntlet(&[&["run"], deployment, &["--schedule", "steps.yaml", "--report", "own"]].concat());
     assert_says(&ended, 0, &["1 passed"]);
-    let run = std::fs::read_dir(place.path("own")).unwrap().next().unwrap().unwrap().path();
-    std::fs::read_to_string(run.join("events.jsonl")).unwrap()
+    std::fs::read_to_string(place.only_run("own").join("events.jsonl")).unwrap()
 }
 
 fn a_member_that_refuses_its_damaged_files_gets_them_repaired_and_the_store_passes() {

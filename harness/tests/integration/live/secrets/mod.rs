@@ -1,8 +1,7 @@
 //! Tests Secrets that the manifests describe only through the objects that generate them, and workloads that depend on
 //! an operator that is not installed.
 
-use super::operators::with_files;
-use crate::support::{Ended, assert_says};
+use crate::support::{Ended, Place, assert_says};
 use serde_json::json;
 
 const SOURCES: &str = include_str!("sources.yaml");
@@ -11,7 +10,8 @@ const DATABASE: &str = "{apiVersion: db.example/v1, kind: Database, metadata: {n
 
 fn smoke(manifests: &str) -> Ended {
     live_test::require_root();
-    with_files(&[("all.yaml", manifests)], &["run", "all.yaml", "--smoke", "--nodes", "1", "--pull", "never"])
+    Place::with_files(&[("all.yaml", manifests)])
+        .gauntlet(&["run", "all.yaml", "--smoke", "--nodes", "1", "--pull", "never"])
 }
 
 /// A pod that is ready once this script has succeeded.
@@ -24,7 +24,7 @@ fn pod(name: &str, script: &str) -> String {
 }
 
 fn lint_names_encrypted_objects_and_finds_nothing_in_their_ciphertext() {
-    let ended = with_files(&[("all.yaml", SOURCES)], &["lint", "all.yaml"]);
+    let ended = Place::with_files(&[("all.yaml", SOURCES)]).gauntlet(&["lint", "all.yaml"]);
     assert_says(&ended, 0, &["its values, which SOPS has encrypted"]);
 }
 
