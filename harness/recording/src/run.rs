@@ -67,17 +67,8 @@ mod tests {
     use super::*;
     use crate::verdict::SkipReason;
 
-    fn failed() -> Verdict {
-        Verdict::Failed
-    }
-
-    fn inconclusive() -> Verdict {
-        Verdict::Inconclusive { reasons: vec![] }
-    }
-
-    fn skipped() -> Verdict {
-        Verdict::Skipped { reason: SkipReason::Stopped }
-    }
+    const INCONCLUSIVE: Verdict = Verdict::Inconclusive { reasons: vec![] };
+    const SKIPPED: Verdict = Verdict::Skipped { reason: SkipReason::Stopped };
 
     #[test]
     fn a_run_is_named_after_its_start() {
@@ -88,9 +79,9 @@ mod tests {
     fn only_skips_judge_nothing() {
         for (verdicts, expected) in [
             (vec![], true),
-            (vec![skipped(), skipped()], true),
-            (vec![skipped(), inconclusive()], false),
-            (vec![failed()], false),
+            (vec![SKIPPED, SKIPPED], true),
+            (vec![SKIPPED, INCONCLUSIVE], false),
+            (vec![Verdict::Failed], false),
         ] {
             assert_eq!(judged_nothing(&verdicts), expected, "{verdicts:?}");
         }
@@ -100,12 +91,12 @@ mod tests {
     fn exit_codes_follow_from_verdicts() {
         for (verdicts, has_error, interrupted, expected) in [
             (vec![], false, false, ExitCode::Passed),
-            (vec![skipped()], false, false, ExitCode::Passed),
-            (vec![failed()], false, false, ExitCode::Failed),
-            (vec![inconclusive(), failed()], true, false, ExitCode::Failed),
-            (vec![inconclusive(), skipped()], false, false, ExitCode::Inconclusive),
+            (vec![SKIPPED], false, false, ExitCode::Passed),
+            (vec![Verdict::Failed], false, false, ExitCode::Failed),
+            (vec![INCONCLUSIVE, Verdict::Failed], true, false, ExitCode::Failed),
+            (vec![INCONCLUSIVE, SKIPPED], false, false, ExitCode::Inconclusive),
             (vec![], true, false, ExitCode::Inconclusive),
-            (vec![failed()], false, true, ExitCode::Interrupted),
+            (vec![Verdict::Failed], false, true, ExitCode::Interrupted),
         ] {
             assert_eq!(exit_code(&verdicts, has_error, interrupted), expected, "{verdicts:?}");
         }

@@ -1,7 +1,7 @@
 //! The result of comparing a store's restored data with its original data, and the finding that describes the
 //! differences.
 
-use super::{Change, Difference, Property};
+use super::{Change, Difference};
 use gauntlet_findings::findings;
 use gauntlet_findings::words::count;
 use serde::{Deserialize, Serialize};
@@ -81,29 +81,8 @@ fn difference(difference: &Difference) -> String {
         Change::Gone => format!("{what} is missing"),
         Change::New => format!("{what} is new"),
         Change::Outlived => format!("{what} exists although it had expired"),
-        Change::Changed { property, before, now } => format!("{what}: {} is {now}, was {before}", name(*property)),
-        Change::Other { property } => format!("{what} has a different {}", name(*property)),
+        Change::Changed { property, before, now } => format!("{what}: {property} is {now}, was {before}"),
+        Change::Other { property } => format!("{what} has a different {property}"),
         Change::ExpiryMoved { ms } => format!("the expiry of {what} moved by {ms} ms"),
-    }
-}
-
-fn name(property: Property) -> &'static str {
-    match property {
-        Property::Type => "type",
-        Property::Value => "value",
-        Property::Expiry => "expiry",
-        Property::Replicas => "number of replicas",
-        Property::Subjects => "list of subjects",
-        Property::Subject => "subject",
-        Property::Payload => "header or payload",
-        Property::Configuration => "configuration",
-        Property::Acknowledged => "number of acknowledged messages",
-        Property::Delivered => "number of delivered messages",
-        Property::PendingAcks => "number of pending acknowledgements",
-        Property::Definition => "definition",
-        Property::Rows => "number of rows",
-        Property::Content => "content",
-        Property::Position => "last value",
-        Property::Revision => "revision",
     }
 }

@@ -176,23 +176,32 @@ pub enum Change {
     },
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Property {
     Type,
     Value,
     Expiry,
+    #[strum(to_string = "number of replicas")]
     Replicas,
+    #[strum(to_string = "list of subjects")]
     Subjects,
     Subject,
+    #[strum(to_string = "header or payload")]
     Payload,
     Configuration,
+    #[strum(to_string = "number of acknowledged messages")]
     Acknowledged,
+    #[strum(to_string = "number of delivered messages")]
     Delivered,
+    #[strum(to_string = "number of pending acknowledgements")]
     PendingAcks,
     Definition,
+    #[strum(to_string = "number of rows")]
     Rows,
     Content,
+    #[strum(to_string = "last value")]
     Position,
     Revision,
 }
