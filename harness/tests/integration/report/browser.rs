@@ -3,19 +3,15 @@
 //!
 //! Chromium is installed where that is possible; elsewhere these tests are ignored.
 
-use super::chromium::{Browser, Loaded};
+use super::chromium::{self, Loaded, report, with_script};
 use super::records;
 use gauntlet_recording::event::Event;
-use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Loads the HTML report of the recorded run in a browser, with `script` appended to the page.
 fn load(script: &str) -> Loaded {
-    let browser = Browser::find();
-    let page = html::render(&RunModel::from_records(&records())).unwrap();
-    let end = page.rfind("</body>").unwrap();
-    browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]))
+    chromium::load(&with_script(&report(&records()), script))
 }
 
 /// All values of an attribute in the document.
@@ -56,8 +52,7 @@ fn every_citation_links_to_its_passage() {
           return { link: link?.hash, within: cite.closest('section')?.className, says: target?.textContent };
         });
         document.body.dataset.cited = JSON.stringify(cited)";
-    let loaded = load(script);
-    let cited = loaded.json("cited");
+    let cited = load(script).json("cited");
     let cited = cited.as_array().unwrap();
     for one in cited {
         assert!(one["says"].as_str().is_some_and(|says| says.contains("Source: ")), "{one}");
@@ -91,7 +86,6 @@ fn metrics_on_the_html_report_equal_those_of_the_events() {
 }
 
 fn every_chart_has_labels() {
-    let browser = Browser::find();
     let listen = "<script>const draw = CanvasRenderingContext2D.prototype.fillText;
         CanvasRenderingContext2D.prototype.fillText = function (text, ...rest) {
           if (text) (this.canvas.labels ??= []).push(text);
@@ -101,8 +95,8 @@ fn every_chart_has_labels() {
           const canvases = [...document.querySelectorAll('.timeline canvas')];
           document.body.dataset.labels = JSON.stringify(canvases.map((canvas) => (canvas.labels ?? []).length));
         }, 2000);</script><script>";
-    let page = html::render(&RunModel::from_records(&records())).unwrap().replacen("<script>", listen, 1);
-    let counts = browser.load(&page).json("labels");
+    let page = report(&records()).replacen("<script>", listen, 1);
+    let counts = chromium::load(&page).json("labels");
     let counts: Vec<u64> = counts.as_array().unwrap().iter().filter_map(Value::as_u64).collect();
     assert!(counts.len() > 4 && counts.iter().all(|labels| *labels > 0), "labels on each chart: {counts:?}");
 }
@@ -167,8 +161,7 @@ fn diagnostics_can_be_searched() {
         field.dispatchEvent(new Event('input'));
         document.body.dataset.search = JSON.stringify({ output: document.querySelector('.search output').textContent,
             hits: document.querySelectorAll('.hits li').length, marks: document.querySelectorAll('.hits mark').length });";
-    let loaded = load(script);
-    let seen: Value = loaded.json("search");
+    let seen = load(script).json("search");
     let mut lines = 0;
     for record in records() {
         if let Event::DiagnosticsCollected { file, .. } = record.event {
@@ -187,8 +180,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
         seen.output = document.querySelector('.scenario .search output').textContent;
         seen.parts = [...searched.querySelectorAll('li')].map((part) => [part.textContent, part.querySelector('a').getAttribute('href')]);
         document.body.dataset.searched = JSON.stringify(seen);";
-    let loaded = load(script);
-    let seen = loaded.json("searched");
+    let seen = load(script).json("searched");
     assert_eq!(seen["output"], "0 lines in 0 files (some files are shortened)");
     let states = serde_json::json!([true, { "open": false, "hidden": false }, { "open": true, "hidden": false }]);
     assert_eq!(serde_json::json!([seen["idle"], seen["found"], seen["none"]]), states);
@@ -205,9 +197,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
 
 /// Nothing is wider than a phone screen, so there is no horizontal scrolling.
 fn the_html_report_fits_a_phone() {
-    let browser = Browser::find();
-    let page = html::render(&RunModel::from_records(&records())).unwrap();
-    let seen = browser.load_at_width(&page, 390).json("width");
+    let seen = chromium::load_at_width(&report(&records()), 390).json("width");
     assert!(seen["page"].as_f64().unwrap() <= 390.0, "{seen}");
     assert!(
         seen["pods"].as_f64().unwrap() > 5.0 && seen["charts"].as_f64().unwrap() > 4.0,

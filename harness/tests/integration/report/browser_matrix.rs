@@ -1,7 +1,7 @@
 //! Tests a network matrix of thousands of cells in a real browser: its content matches the events, keys and filters
 //! find the differences, and it is neither slow nor wider than a phone screen.
 
-use super::chromium::{Browser, Loaded};
+use super::chromium::{self, report, with_script};
 use gauntlet_findings::Outcome;
 use gauntlet_model::connections::effect::{ConnectionEnd, Effect, PolicyEffect};
 use gauntlet_model::contract::network::{Expected, Protocol};
@@ -9,7 +9,7 @@ use gauntlet_recording::event::{Event, Record};
 use gauntlet_recording::matrix::{Cell, CellFinding, Matrix, ProbeResult};
 use gauntlet_recording::scenario::ClusterNeed;
 use gauntlet_recording::{Observations, Seed, Verdict};
-use gauntlet_report::{RunModel, html};
+use serde_json::Value;
 
 const SOURCES: usize = 40;
 const DESTINATIONS: usize = 20;
@@ -70,30 +70,26 @@ fn page() -> String {
         },
     ];
     let records: Vec<Record> = events.into_iter().map(|event| Record::new(1_000, event)).collect();
-    html::render(&RunModel::from_records(&records)).unwrap()
+    report(&records)
 }
 
-/// Loads the HTML report and runs `script`, which stores its results in `seen`.
-fn load(script: &str) -> Loaded {
-    let browser = Browser::find();
-    let page = page();
-    let end = page.rfind("</body>").unwrap();
+/// Loads the HTML report and runs `script`, and returns the results that it stores in `seen`.
+fn seen(script: &str) -> Value {
     let script = format!(
         "const grid = Gauntlet.matrices[0], seen = {{}}, set = (field, value) => {{ field.value = value; field.dispatchEvent(new Event('input')); }};
          const press = (key) => grid.tds[grid.current[0]][grid.current[1]].dispatchEvent(new KeyboardEvent('keydown', {{ key, bubbles: true }}));
          const where = () => [...grid.current]; const description = () => grid.words.textContent;
          {script}; document.body.dataset.seen = JSON.stringify(seen);"
     );
-    let loaded = browser.load(&format!("{}<script>{script}</script>{}", &page[..end], &page[end..]));
+    let loaded = chromium::load(&with_script(&page(), &script));
     assert_eq!(loaded.console, Vec::<String>::new());
-    loaded
+    loaded.json("seen")
 }
 
 fn the_grid_shows_the_outcome_of_every_cell() {
     let script = "const shapes = {}; for (const td of document.querySelectorAll('.grid tbody td')) shapes[td.textContent] = (shapes[td.textContent] || 0) + 1;
         seen.shapes = shapes; seen.columns = grid.ports.length; seen.groups = grid.heads.length";
-    let loaded = load(script);
-    let seen = loaded.json("seen");
+    let seen = seen(script);
     let connections = SOURCES * DESTINATIONS;
     let expected = serde_json::json!({
         "columns": DESTINATIONS * PORTS.len(), "groups": DESTINATIONS,
@@ -109,8 +105,7 @@ fn the_first_difference_is_selected_and_keys_find_the_others() {
         press('p'); press('ArrowRight'); seen.right = where(); seen.held = description();
         press('ArrowDown'); seen.down = where(); press('Home'); seen.home = where(); press('End'); seen.end = where();
         seen.reachable = document.querySelectorAll('.grid td[tabindex]').length";
-    let loaded = load(script);
-    let seen = loaded.json("seen");
+    let seen = seen(script);
     assert_eq!(seen["first"], serde_json::json!([7, 10]));
     let description = seen["description"].as_str().unwrap();
     for part in [
@@ -136,8 +131,7 @@ fn only_differences_are_shown_on_demand_and_names_narrow_it_further() {
         set(grid.from, 'SOURCE-30'); seen.from = shown();
         grid.only.checked = false; set(grid.only, 'on'); set(grid.to, 'name 12 '); seen.both = shown();
         set(grid.from, 'no-match'); seen.none = grid.places().length; set(grid.from, ''); set(grid.to, ''); seen.all = shown()";
-    let loaded = load(script);
-    let seen = loaded.json("seen");
+    let seen = seen(script);
     let only = serde_json::json!({"cells": 4, "heads": 2, "words": "4 cells shown, 2 differ", "at": [7, 10]});
     assert_eq!(seen["only"], only);
     let from = serde_json::json!({"cells": 1, "heads": 1, "words": "1 cells shown, 1 differ", "at": [30, 36]});
@@ -155,15 +149,13 @@ fn thousands_of_cells_stay_usable() {
     let script = "const begun = performance.now(); grid.only.checked = true; set(grid.only, 'on');
         for (let n = 0; n < 20; n += 1) { set(grid.from, 'source-' + n); } set(grid.from, '');
         document.body.offsetHeight; seen.each = (performance.now() - begun) / 22";
-    let loaded = load(script);
-    let each = loaded.json("seen")["each"].as_f64().unwrap();
+    let each = seen(script)["each"].as_f64().unwrap();
     assert!(each < 1_000.0, "{each} ms");
     eprintln!("{each:.1} ms to filter {} cells", SOURCES * DESTINATIONS * PORTS.len());
 }
 
 fn a_wide_matrix_does_not_widen_a_phone() {
-    let browser = Browser::find();
-    let seen = browser.load_at_width(&page(), 390).json("width");
+    let seen = chromium::load_at_width(&page(), 390).json("width");
     assert!(seen["page"].as_f64().unwrap() <= 390.0, "{seen}");
 }
 

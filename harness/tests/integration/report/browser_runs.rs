@@ -1,27 +1,23 @@
 //! Tests the HTML report in a real browser for variations of the recorded run (a failed set-up, repetitions that
 //! differ) and for other screens.
 
-use super::chromium::{Browser, Loaded};
+use super::chromium::{self, report, with_script};
 use super::records;
 use gauntlet_findings::{Finding, Outcome};
 use gauntlet_recording::event::{Event, Record, Stage};
 use gauntlet_recording::verdict::SkipReason;
 use gauntlet_recording::{Observations, Verdict};
-use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 
 /// Loads the HTML report of these records and returns the value of `script`. Asserts that the console is empty and that
 /// every link within the HTML report resolves.
 fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
-    let browser = Browser::find();
-    let page = html::render(&RunModel::from_records(records)).unwrap();
-    let end = page.rfind("</body>").unwrap();
     let tail = format!(
-        "<script>const text = (what) => document.querySelector(what)?.textContent;
+        "const text = (what) => document.querySelector(what)?.textContent;
         const lost = [...document.querySelectorAll('a[href^=\"#\"]')].map((a) => a.hash.slice(1)).filter((id) => !document.getElementById(id));
-        document.body.dataset.lost = JSON.stringify(lost); document.body.dataset.seen = JSON.stringify({script});</script>"
+        document.body.dataset.lost = JSON.stringify(lost); document.body.dataset.seen = JSON.stringify({script});"
     );
-    let loaded: Loaded = browser.load_with(&format!("{}{tail}{}", &page[..end], &page[end..]), options);
+    let loaded = chromium::load_with(&with_script(&report(records), &tail), options);
     assert_eq!(loaded.console, Vec::<String>::new());
     assert_eq!(loaded.json("lost"), serde_json::json!([]), "links that lead nowhere");
     loaded.json("seen")
