@@ -43,7 +43,8 @@ pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     arguments.chart.kube_version = Some(arguments.kubernetes.unwrap_or_default().to_string());
     let expected_findings =
         arguments.expect_failure.iter().map(|text| ExpectedFinding::parse(text)).collect::<Result<Vec<_>, Error>>()?;
-    let mut lines = Lines::new(std::env::current_dir().with_context(|| "cannot find the current directory")?);
+    let here = std::env::current_dir().with_context(|| "cannot find the current directory")?;
+    let mut lines = Lines { here, ..Lines::default() };
     let entries = inputs::read(&arguments, &mut lines).await?;
     let mut report = check(&arguments, &entries, &mut lines).await;
     mark_expected(&expected_findings, &mut report);
@@ -65,7 +66,7 @@ async fn check(arguments: &LintArgs, entries: &[Entry], lines: &mut Lines) -> Re
     let mut report = Report { is_strict: arguments.strict, is_rules_only: arguments.rules_only, ..Report::default() };
     for entry in entries.iter().filter(|entry| entry.is_selected) {
         let name = &entry.application.name;
-        let objects = entry.application.content.is_ok().then(|| entry.manifests().len());
+        let objects = entry.application.content.is_ok().then(|| entry.application.manifests().len());
         report.applications.push(Summary { name: name.clone(), objects });
         unread::record(entry, lines, &mut report);
     }
@@ -117,5 +118,5 @@ fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
 fn needs_only_other_tools(entries: &[Entry]) -> bool {
     let selected = || entries.iter().filter(|entry| entry.is_selected);
     selected().any(|entry| matches!(entry.application.content, Err(NotRead::OtherTool(_))))
-        && selected().flat_map(Entry::manifests).all(gauntlet_manifests::gitops::is_of_controller)
+        && selected().flat_map(|entry| entry.application.manifests()).all(gauntlet_manifests::gitops::is_of_controller)
 }

@@ -1,7 +1,7 @@
 //! The single Helm values that `--set` and values files give, and chart settings with some of them left out.
 
+use super::manifest_files::documents_of;
 use gauntlet_cluster::chart::Settings;
-use gauntlet_manifests::yaml;
 use serde_json::Value;
 
 /// One value of `--set`, or of a values file.
@@ -25,17 +25,13 @@ impl Given {
 /// Chart settings, with the content of their values files.
 pub struct GivenValues {
     settings: Settings,
-    /// The content of each values file; null if it cannot be read, which rendering reports.
-    files: Vec<Value>,
+    /// The documents of each values file; none if it cannot be read, which rendering reports.
+    files: Vec<Vec<Value>>,
 }
 
 impl GivenValues {
     pub fn read(settings: Settings) -> Self {
-        let content = |file| {
-            let documents = yaml::parse_all("values", &gauntlet_machine::confinement::text_of(file).ok()?).ok()?;
-            Some(Value::from(documents))
-        };
-        let files = settings.values.iter().map(|file| content(file).unwrap_or_default()).collect();
+        let files = settings.values.iter().map(|file| documents_of(file).unwrap_or_default()).collect();
         Self { settings, files }
     }
 
@@ -43,7 +39,7 @@ impl GivenValues {
     pub fn all(&self, includes: impl Fn(usize) -> bool) -> Vec<Given> {
         let mut all = Vec::new();
         for (at, documents) in self.files.iter().enumerate().filter(|(at, _)| includes(*at)) {
-            for mut document in documents.as_array().cloned().unwrap_or_default() {
+            for mut document in documents.clone() {
                 retain(&mut document, "", &mut |key, value| {
                     all.push(Given { file: Some(at), key: key.to_owned(), value });
                     true
@@ -65,7 +61,7 @@ impl GivenValues {
         let Some(first) = left_out.iter().filter_map(|given| given.file).min() else { return settings };
         settings.values.truncate(first);
         for (at, documents) in self.files.iter().enumerate().skip(first) {
-            for mut document in documents.as_array().cloned().unwrap_or_default() {
+            for mut document in documents.clone() {
                 retain(&mut document, "", &mut |key, value| {
                     !left_out.contains(&Given { file: Some(at), key: key.to_owned(), value })
                 });
@@ -129,8 +125,8 @@ mod tests {
     fn a_value_is_left_out_and_its_neighbours_stay() {
         let set = vec![r"hosts={a,b},image.tag=7,word=x\,y".to_owned()];
         let settings = Settings { set, values: ["a", "b", "c"].map(Into::into).to_vec(), ..Settings::default() };
-        let files = vec![json!([{"size": 1}]), json!([{"image": {"tag": 6, "name": "web"}}]), json!([{"size": 2}])];
-        let values = GivenValues { settings, files };
+        let files = [json!({"size": 1}), json!({"image": {"tag": 6, "name": "web"}}), json!({"size": 2})];
+        let values = GivenValues { settings, files: files.map(|document| vec![document]).into() };
         let mut tags = values.all(|_| true);
         tags.retain(|given| given.key == "image.tag");
         let rest = values.without(&tags);

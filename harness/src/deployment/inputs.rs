@@ -47,8 +47,8 @@ impl Found {
         let options = repository::Options { here: &here, settings, namespace, restrictor, no_install, is_exhaustive };
         let input = Path::new(path);
         let found = |read, applications| Ok(Self { path: path.to_owned(), read, applications, named: vec![] });
-        if let Some(repository) = repository::discover(input, &options).await? {
-            return found(None, repository.applications);
+        if let Some(applications) = repository::discover(input, &options).await? {
+            return found(None, applications);
         }
         let read = if path == STANDARD_INPUT {
             manifests::read_standard_input(namespace)?.0
@@ -60,7 +60,7 @@ impl Found {
             return Err(Error::input(format!("{path} has no Kubernetes objects")));
         }
         let followed = repository::follow(input, &read, &options).await?;
-        found(Some(read), followed.map(|repository| repository.applications).unwrap_or_default())
+        found(Some(read), followed.unwrap_or_default())
     }
 
     fn selection(&self) -> Result<Selection, Error> {
@@ -110,10 +110,7 @@ impl Found {
     /// The files and directories that this input is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
         let is_deployed = |candidate: &Manifest| deployed.iter().any(|manifest| manifest.object == candidate.object);
-        let used = self
-            .applications
-            .iter()
-            .filter(|application| application.content.iter().flat_map(|content| &content.manifests).any(is_deployed));
+        let used = self.applications.iter().filter(|application| application.manifests().iter().any(is_deployed));
         used.filter_map(|application| application.path.clone())
             .chain(self.read.iter().map(|_| PathBuf::from(&self.path)))
             .collect()

@@ -26,6 +26,11 @@ pub fn looks_like_manifests(text: &str) -> bool {
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
 }
 
+/// The documents of a YAML file; `None` if it cannot be read or parsed.
+pub fn documents_of(file: &Path) -> Option<Vec<Value>> {
+    yaml::parse_all("", &gauntlet_machine::confinement::text_of(file).ok()?).ok()
+}
+
 /// Whether a file has Kubernetes objects, or a syntax error in what appear to be some.
 pub fn has_manifests(file: &Path) -> bool {
     let Ok(text) = gauntlet_machine::confinement::text_of(file) else { return false };

@@ -37,6 +37,15 @@ pub struct Read {
     pub further: Vec<(PathBuf, String)>,
 }
 
+impl Read {
+    /// Objects that set no namespace get `namespace`.
+    fn new(manifests: Vec<Manifest>, namespace: Option<&str>, by: Renderer, overlay: &str, path: String) -> Self {
+        let (manifests, replaced) = twins::split(with_default_namespace(manifests, namespace));
+        let overlay = overlay.to_owned();
+        Self { manifests, replaced, by, overlay, path, restrictor: LoadRestrictor::RootOnly, further: vec![] }
+    }
+}
+
 const TEMPLATE_HINT: &str = "Helm templates are rendered with their whole chart: name its directory";
 
 /// The annotation in which kustomize records an object's source file.
@@ -63,12 +72,8 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     let text = gauntlet_machine::confinement::text("standard input", std::io::stdin())?;
     let objects = render::parse("standard input", &text)?;
     let manifests = objects.into_iter().map(|object| Manifest { object, file: "standard input".to_owned() }).collect();
-    let overlay = "stdin".to_owned();
-    let path = STANDARD_INPUT.to_owned();
-    let (manifests, replaced) = twins::split(with_default_namespace(manifests, namespace));
     let by = Renderer::File("standard input".into());
-    let restrictor = LoadRestrictor::RootOnly;
-    Ok((Read { manifests, replaced, by, overlay, path, restrictor, further: vec![] }, text))
+    Ok((Read::new(manifests, namespace, by, "stdin", STANDARD_INPUT.to_owned()), text))
 }
 
 /// Reads the manifests at `from`. File names in the result are relative to the directory `into`, which need not exist.
@@ -101,10 +106,6 @@ pub async fn read(
     }
     let name = found.file_stem().and_then(|name| name.to_str()).unwrap_or("base").to_owned();
     let path = relative(&found, into);
-    let read = |manifests, by, path, restrictor, further| {
-        let (manifests, replaced) = twins::split(with_default_namespace(manifests, namespace));
-        Ok(Read { manifests, replaced, by, overlay: name.clone(), path, restrictor, further })
-    };
     if found.is_file() {
         let manifests = file(&found, into)?;
         if manifests.iter().any(|manifest| manifest.group() == "skaffold") {
@@ -114,11 +115,11 @@ pub async fn read(
             let error = Error::input(format!("{} has only objects that a cluster creates by itself", from.display()));
             return Err(error.hint("export what owns them, as in `kubectl get deployments,services -o yaml`").into());
         }
-        return read(manifests, Renderer::File(from.to_owned()), path, LoadRestrictor::RootOnly, vec![]);
+        return Ok(Read::new(manifests, namespace, Renderer::File(from.to_owned()), &name, path));
     }
     if is_kustomization(&found) {
         let (manifests, by) = kustomization(&found, into, restrictor, &settings.api_versions).await?;
-        return read(manifests, by, path, restrictor, vec![]);
+        return Ok(Read { restrictor, ..Read::new(manifests, namespace, by, &name, path) });
     }
     near_misses::of_manifests(from)?.iter().for_each(notice);
     let files = manifests_in(&found)?;
@@ -131,15 +132,14 @@ pub async fn read(
         files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&wrapper_directory)))));
     let text = format!("resources:\n{}", resources.collect::<String>());
     let path = wrapper_directory.display().to_string();
+    let read = Read::new(manifests, namespace, Renderer::File(from.to_owned()), &name, path);
     // `gauntlet init` writes a kustomization that lists these files. They are outside of its directory, so the load
     // restrictor must be off.
-    read(
-        manifests,
-        Renderer::File(from.to_owned()),
-        path,
-        LoadRestrictor::Off,
-        vec![(wrapper_directory.join(KUSTOMIZATIONS[0]), text)],
-    )
+    Ok(Read {
+        restrictor: LoadRestrictor::Off,
+        further: vec![(wrapper_directory.join(KUSTOMIZATIONS[0]), text)],
+        ..read
+    })
 }
 
 /// Keeps only the last of duplicate objects, as `kubectl apply -f` does.
@@ -153,17 +153,7 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
         let file = relative(&found.join(&document.template), into);
         document.objects.into_iter().map(move |object| Manifest { object, file: file.clone() })
     });
-    let (manifests, replaced) = twins::split(with_default_namespace(manifests.collect(), package.namespace.as_deref()));
-    let path = relative(found, into);
-    Read {
-        manifests,
-        replaced,
-        by,
-        overlay: package.name.clone(),
-        path,
-        restrictor: LoadRestrictor::RootOnly,
-        further: vec![],
-    }
+    Read::new(manifests.collect(), package.namespace.as_deref(), by, &package.name, relative(found, into))
 }
 
 /// The manifest files in a directory, sorted by path. Like `kubectl apply -f`, this ignores subdirectories, unless the

@@ -3,7 +3,7 @@
 //!
 //! - [`images`]: replaces images as `--image` and `--stubs` ask
 //! - `inputs`: reads the manifests on the command line; [`overlays`]: reads the manifests that a contract names
-//! - [`manifests`]: manifests as objects, each with its file; `manifest_files`: which files hold them
+//! - [`manifests`]: manifests as objects, each with its file; [`manifest_files`]: which files hold them
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - [`near_misses`]: files that are not read because of their names
 //! - [`own_tests`]: the user's tests
@@ -18,7 +18,7 @@ mod given_values;
 pub mod images;
 mod inputs;
 pub mod kustomization;
-mod manifest_files;
+pub mod manifest_files;
 pub mod manifests;
 pub mod namespace;
 pub mod near_misses;

@@ -34,7 +34,8 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
     let parts = parts(entries);
     let mut judged: BTreeMap<BTreeSet<usize>, Vec<&Entry>> = BTreeMap::new();
     for (at, part) in parts.iter().enumerate() {
-        let selected = part.entries.iter().filter(|entry| entry.is_selected && !entry.manifests().is_empty());
+        let selected =
+            part.entries.iter().filter(|entry| entry.is_selected && !entry.application.manifests().is_empty());
         judged.entry(siblings(&parts, at)).or_default().extend(selected);
     }
     judged.retain(|_, judged| !judged.is_empty());
@@ -43,8 +44,9 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
         let members: Vec<&Entry> = together.into_iter().flat_map(|at| parts[at].entries.clone()).collect();
         let names: BTreeSet<&String> = members.iter().flat_map(|entry| &entry.application.suppliers).collect();
         let suppliers: Vec<&Entry> = entries.iter().filter(|entry| names.contains(&entry.application.name)).collect();
-        let (manifests, _) =
-            twins::split(suppliers.iter().chain(&members).flat_map(|entry| entry.manifests()).cloned().collect());
+        let (manifests, _) = twins::split(
+            suppliers.iter().chain(&members).flat_map(|entry| entry.application.manifests()).cloned().collect(),
+        );
         clusters.push(Cluster { members, suppliers, judged, manifests, refused: vec![] });
     }
     clusters
@@ -54,7 +56,7 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
 /// may have meant to apply both, as with `gauntlet lint dir/*.yaml`.
 pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
-    let manifests_by_file = files.map(|entry| entry.manifests().to_vec());
+    let manifests_by_file = files.map(|entry| entry.application.manifests().to_vec());
     let definitions: Vec<Manifest> = manifests_by_file.flat_map(|manifests| twins::split(manifests).0).collect();
     let object = twins::findings(&definitions).first()?.manifest.origin();
     Some(format!(
@@ -72,7 +74,7 @@ fn parts(entries: &[Entry]) -> Vec<Part<'_>> {
             parts.push(Part { input, entries: vec![], identifiers: BTreeSet::new() });
             parts.len() - 1
         });
-        let manifests = entry.manifests().iter().filter(|manifest| manifest.kind() != "Namespace");
+        let manifests = entry.application.manifests().iter().filter(|manifest| manifest.kind() != "Namespace");
         parts[at]
             .identifiers
             .extend(manifests.flat_map(|manifest| [[manifest.kind(), manifest.name()], ["", manifest.file.as_str()]]));

@@ -12,7 +12,6 @@ use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::NotRendered;
 use gauntlet_engine::system::System;
 use gauntlet_findings::Error;
-use gauntlet_manifests::Manifest;
 use gauntlet_manifests::lines::Outline;
 use gauntlet_model::contract::model::LoadRestrictor;
 use std::collections::BTreeSet;
@@ -28,13 +27,6 @@ pub struct Entry {
     /// Set if a kustomization was not read because it uses a file outside of its directory. The two paths are that
     /// directory and that file.
     pub outside: Option<[PathBuf; 2]>,
-}
-
-impl Entry {
-    /// The application's manifests; empty if it could not be read.
-    pub fn manifests(&self) -> &[Manifest] {
-        self.application.content.as_ref().map_or(&[], |content| &content.manifests)
-    }
 }
 
 /// A path from the command line, with its options. If the directory has a contract, `path` is the contract's overlay,
@@ -173,9 +165,9 @@ impl Input {
             is_exhaustive: true,
         };
         if self.system.is_none()
-            && let Some(discovered) = repository::discover(&self.path, &options).await?
+            && let Some(applications) = repository::discover(&self.path, &options).await?
         {
-            return Ok(discovered.applications);
+            return Ok(applications);
         }
         let mut read = self.read(no_install, lines).await?;
         if let Some(system) = &self.system {
@@ -188,8 +180,8 @@ impl Input {
             check_names(&modelled).await?;
             own_tests::check_beside_contract(&modelled).await?;
         }
-        if let Some(discovered) = repository::follow(&self.path, &read, &options).await? {
-            return Ok(discovered.applications);
+        if let Some(applications) = repository::follow(&self.path, &read, &options).await? {
+            return Ok(applications);
         }
         // Keep the earlier definitions of repeated objects too, so that lint can report them as duplicates.
         read.replaced.extend(read.manifests);

@@ -17,10 +17,6 @@ pub struct Lines {
 }
 
 impl Lines {
-    pub fn new(here: PathBuf) -> Self {
-        Self { here, files: HashMap::new() }
-    }
-
     pub fn locate(&mut self, finding: &LintFinding<'_>, application: &str) -> Located {
         Located {
             breaks: finding.breaks,

@@ -18,12 +18,12 @@ findings! {
 
 /// The ordering errors of one application. `cluster` contains that entry and its siblings.
 pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<'a>> {
-    let manifests = entry.manifests();
+    let manifests = entry.application.manifests();
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_findings::Finding| {
         let has_deadlock = |entry: &&&Entry| {
-            deadlock::between(manifests, entry.manifests()).iter().any(|deadlock| deadlock.object == object)
+            deadlock::between(manifests, entry.application.manifests()).iter().any(|deadlock| deadlock.object == object)
         };
         // Report the deadlock only if exactly one application supplies the object: another supplier might deploy it in
         // time.
@@ -48,7 +48,7 @@ pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<
         });
     let siblings = cluster.iter().filter(|sibling| is_awaited && sibling.application.tool == application.tool);
     for later in siblings.filter(|sibling| sibling.application.depends_on.contains(&application.name)) {
-        for deadlock in deadlock::between(manifests, later.manifests()) {
+        for deadlock in deadlock::between(manifests, later.application.manifests()) {
             let finding = InDependent { object: deadlock.object.clone(), application: later.application.name.clone() };
             add(deadlock, finding.into());
         }

@@ -12,7 +12,7 @@ pub fn apply(entries: &[Entry], report: &mut Report) {
     if messages.is_empty() {
         return;
     }
-    let manifests = || entries.iter().flat_map(Entry::manifests);
+    let manifests = || entries.iter().flat_map(|entry| entry.application.manifests());
     let redactor = Redactor::with_exempt_names(
         manifests().flat_map(|manifest| [manifest.name(), manifest.namespace()]).map(str::to_owned),
     );

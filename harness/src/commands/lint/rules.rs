@@ -5,11 +5,12 @@ use super::clusters::Cluster;
 use super::inputs::Entry;
 use super::lines::Lines;
 use super::{order, patches, unread};
+use crate::deployment::manifest_files::documents_of;
 use gauntlet_cluster::chart::Apply;
 use gauntlet_cluster::render;
 use gauntlet_findings::built_in_check::ACCEPTED;
 use gauntlet_findings::{Finding, findings};
-use gauntlet_manifests::{Manifest, yaml};
+use gauntlet_manifests::Manifest;
 use gauntlet_model::lint::{Findings, LintFinding, Unread, twins};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Located, Report};
@@ -38,10 +39,10 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
         let secrets = unrendered_secrets(entry, &cluster.manifests);
         let repeated = repeated_keys(entry);
         let order = order::findings(entry, &Vec::from_iter(all().copied()));
-        let identities: BTreeSet<_> = entry.manifests().iter().filter_map(twins::identity).collect();
+        let identities: BTreeSet<_> = entry.application.manifests().iter().filter_map(twins::identity).collect();
         let contains_object = |finding: &LintFinding<'_>| match twins::identity(finding.manifest) {
             Some(id) => identities.contains(&id),
-            None => entry.manifests().iter().any(|candidate| candidate.object == finding.manifest.object),
+            None => entry.application.manifests().iter().any(|candidate| candidate.object == finding.manifest.object),
         };
         let mut to_trace = Vec::new();
         let is_uncertain = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
@@ -83,7 +84,8 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
         [&manifest.file, manifest.kind(), manifest.name()]
     }
     let declared = cluster.members.iter().filter(|entry| entry.application.declaration.is_some());
-    let managed_by_controller: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
+    let managed_by_controller: BTreeSet<[&str; 3]> =
+        declared.flat_map(|entry| entry.application.manifests()).map(origin).collect();
     let mut all = Vec::new();
     for entry in &cluster.members {
         let is_applied = |manifest: &&Manifest| {
@@ -91,7 +93,7 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
         };
         let is_known =
             |manifest: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(manifest));
-        all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
+        all.extend(entry.application.manifests().iter().filter(is_applied).filter(is_known).cloned());
     }
     all
 }
@@ -113,9 +115,8 @@ async fn located_at_patches(
 /// Runs the lint rule for what Helm's server-side apply refuses. Finds nothing in other inputs, since `kubectl apply`
 /// accepts the same objects.
 fn repeated_keys(entry: &Entry) -> Vec<LintFinding<'_>> {
-    let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
-    if chart.is_some_and(|chart| chart.apply != Apply::ClientSide) {
-        return gauntlet_model::lint::repeated_keys(entry.manifests());
+    if entry.application.chart().is_some_and(|chart| chart.apply != Apply::ClientSide) {
+        return gauntlet_model::lint::repeated_keys(entry.application.manifests());
     }
     vec![]
 }
@@ -123,11 +124,9 @@ fn repeated_keys(entry: &Entry) -> Vec<LintFinding<'_>> {
 /// Runs the lint rule that looks for Secrets which a chart refers to but does not render. Finds nothing unless the
 /// chart's values are known.
 fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintFinding<'a>> {
-    let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
-    let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));
-    known
-        .map(|(chart, values)| gauntlet_model::lint::unrendered_secrets(manifests, &chart.name, &values))
-        .unwrap_or_default()
+    let Some(chart) = entry.application.chart() else { return vec![] };
+    let Some(values) = values_of_chart(entry) else { return vec![] };
+    gauntlet_model::lint::unrendered_secrets(manifests, &chart.name, &values)
 }
 
 /// A chart directory's default values, merged with all values that the user gave. `None` for an archive, for a release
@@ -136,9 +135,7 @@ fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
     let directory = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
     let defaults = Some(directory.join("values.yaml")).filter(|file| file.exists());
     let files = defaults.iter().chain(&input.settings.values);
-    let read = files.map(|file| {
-        yaml::parse_all("values", &gauntlet_machine::confinement::text_of(file).ok()?).ok().map(Value::from)
-    });
+    let read = files.map(|file| documents_of(file).map(Value::from));
     let set = input.settings.set.iter().flat_map(|set| set.split(',')).filter_map(|pair| pair.split_once('='));
     read.chain(set.map(|(key, value)| Some(json!({key: value})))).collect()
 }

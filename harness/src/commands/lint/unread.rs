@@ -3,13 +3,13 @@
 
 use super::inputs::Entry;
 use super::lines::Lines;
+use crate::deployment::manifest_files::documents_of;
 use crate::deployment::manifests::relative;
 use crate::deployment::repository::NotRead;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::render::{self, references};
 use gauntlet_findings::built_in_check::ACCEPTED;
 use gauntlet_findings::{Error, findings};
-use gauntlet_manifests::yaml;
 use gauntlet_model::lint::{Problem, Unread};
 use gauntlet_report::lint::{Gap, GapKind, Located, Report};
 use serde_json::Value;
@@ -93,6 +93,7 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
         all.push(Unread::from_documents(&application.name, namespace, &documents));
     }
     let affected = entry
+        .application
         .manifests()
         .iter()
         .filter(|manifest| application.unknowns.iter().any(|unknown| unknown.affects(manifest)));
@@ -106,9 +107,5 @@ fn documents_in(directory: &Path) -> Vec<Value> {
     if files.is_empty() {
         files.extend(gauntlet_machine::confinement::entries(directory).unwrap_or_default());
     }
-    files
-        .iter()
-        .filter_map(|file| yaml::parse_all("", &gauntlet_machine::confinement::text_of(file).ok()?).ok())
-        .flatten()
-        .collect()
+    files.iter().filter_map(|file| documents_of(file)).flatten().collect()
 }

@@ -25,8 +25,6 @@ pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusa
 /// # Errors
 /// No API server was available.
 pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> Result<(), Error> {
-    let is_wanted = |cluster: &&mut Cluster<'_>| !cluster.judged.is_empty();
-    let mut clusters: Vec<&mut Cluster<'_>> = clusters.iter_mut().filter(is_wanted).collect();
     let states: Vec<State<'_>> = clusters.iter().map(|cluster| State::new(&cluster.manifests)).collect();
     for batch in batches(&states) {
         let mut seen_objects = HashSet::new();

@@ -3,7 +3,8 @@
 
 use super::checkout::files_below;
 use crate::deployment::manifest_files::{
-    has_key_with_prefix, is_hidden, is_hidden_setting, is_object, looks_like_manifests,
+    documents_of, has_key_with_prefix, has_manifest_extension, is_hidden, is_hidden_setting, is_object,
+    looks_like_manifests,
 };
 use gauntlet_cluster::chart::CHART;
 use gauntlet_cluster::render::references::local_paths;
@@ -52,7 +53,7 @@ impl Candidate {
         };
         self.reads
             .iter()
-            .filter(|file| is_yaml(file))
+            .filter(|file| has_manifest_extension(file))
             .any(|file| gauntlet_machine::confinement::text_of(file).is_ok_and(has_declaration))
     }
 }
@@ -75,7 +76,9 @@ impl Candidates {
         }
         let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
         let mut has_other_files = false;
-        for file in files.iter().filter(|file| is_yaml(file) && !is_hidden_setting(file) && !is_contract(file)) {
+        for file in
+            files.iter().filter(|file| has_manifest_extension(file) && !is_hidden_setting(file) && !is_contract(file))
+        {
             match form_of_file(file, top, &all) {
                 Some(Form::Files) => drop(loose.entry(deployed_path(file, &files)).or_default().insert(file.clone())),
                 Some(form) => all.push(Candidate { path: file.clone(), form, reads: [file.clone()].into() }),
@@ -147,8 +150,9 @@ pub fn is_for_kustomize(directory: &Path) -> bool {
 /// The path of the candidate to which a manifest file belongs. This is normally the file's directory. But if a
 /// directory has several files that are named after environments, each of these files is a candidate of its own.
 fn deployed_path<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
-    let is_variant =
-        |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
+    let is_variant = |path: &Path| {
+        has_manifest_extension(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()))
+    };
     let is_deployed_alone = is_variant(file)
         && all.iter().any(|other| other != file && other.parent() == file.parent() && is_variant(other));
     file.parent().filter(|_| !is_deployed_alone).unwrap_or(file)
@@ -161,7 +165,8 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
         (text.contains(".fluxcd.io/") || has_argo_application(text))
             && !has_key_with_prefix(text, "kind", "CustomResourceDefinition")
     };
-    let files = files_below(top, is_searched)?.into_iter().filter(|file| is_yaml(file) && !file.is_symlink());
+    let files =
+        files_below(top, is_searched)?.into_iter().filter(|file| has_manifest_extension(file) && !file.is_symlink());
     let texts = files.filter_map(|file| gauntlet_machine::confinement::text_of(&file).ok()).filter(is_relevant);
     let objects: Vec<Value> = texts.flat_map(|text| yaml::parse_all("", &text).unwrap_or_default()).collect();
     Ok(Manifest::rendered(&objects).into_iter().filter(is_of_controller).collect())
@@ -186,10 +191,7 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
 
 /// The documents in a file. Empty if the file cannot be read: the renderer reports that later.
 fn documents_in(file: &Path) -> Vec<Value> {
-    gauntlet_machine::confinement::text_of(file)
-        .ok()
-        .and_then(|text| yaml::parse_all("", &text).ok())
-        .unwrap_or_default()
+    documents_of(file).unwrap_or_default()
 }
 
 /// The candidate for a directory that needs a program, such as kustomize or Helm, to render it.
@@ -261,8 +263,4 @@ fn is_searched(directory: &Path) -> bool {
     let is_proposed = directory.ends_with("gauntlet") && !contracts_in(directory).is_empty();
     let is_generated = is_proposed || ["CACHEDIR.TAG", "events.jsonl"].iter().any(|mark| directory.join(mark).exists());
     is_among(&HIDDEN) || !(is_hidden(directory) || is_among(&SKIPPED) || has_mutants || is_generated)
-}
-
-fn is_yaml(file: &Path) -> bool {
-    has_extension(file, &["yaml", "yml", "json"])
 }

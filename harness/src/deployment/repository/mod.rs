@@ -22,7 +22,7 @@ use super::manifests::{Read, STANDARD_INPUT, relative};
 use candidates::Candidates;
 use checkout::Directory;
 use following::Follower;
-use gauntlet_cluster::chart::{Settings, is_chart};
+use gauntlet_cluster::chart::{Package, Settings, is_chart};
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::render::Renderer;
 use gauntlet_findings::Error;
@@ -43,11 +43,6 @@ pub struct Options<'a> {
     pub no_install: bool,
     /// Whether to search for more applications inside a directory that is itself deployable.
     pub is_exhaustive: bool,
-}
-
-pub struct Repository {
-    /// The applications, each after its parent and its dependencies.
-    pub applications: Vec<Application>,
 }
 
 /// Manifests that are deployed as a whole: what a Flux or Argo CD object declares, or an overlay.
@@ -100,6 +95,16 @@ impl Application {
             unknowns: vec![],
             remarks: vec![],
         }
+    }
+
+    /// The application's manifests; empty if it could not be read.
+    pub fn manifests(&self) -> &[Manifest] {
+        self.content.as_ref().map_or(&[], |content| &content.manifests)
+    }
+
+    /// The chart, if Helm installs the application.
+    pub fn chart(&self) -> Option<&Package> {
+        self.content.as_ref().ok()?.by.chart().map(AsRef::as_ref)
     }
 }
 
@@ -159,7 +164,7 @@ impl Node {
     }
 
     fn manifests(&self) -> &[Manifest] {
-        self.application.content.as_ref().map_or(&[], |content| &content.manifests)
+        self.application.manifests()
     }
 }
 
@@ -186,7 +191,7 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
 ///
 /// # Errors
 /// The directory cannot be listed.
-pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repository>, Error> {
+pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Vec<Application>>, Error> {
     let is_searched = |path: &Path| options.is_exhaustive && (path.join(".git").exists() || path == options.here);
     let is_tree =
         |path: &PathBuf| path.is_dir() && !is_chart(path) && (!candidates::is_for_kustomize(path) || is_searched(path));
@@ -198,8 +203,7 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
     for path in candidates::passed_over(&directory, &candidates)? {
         notice(format!("note: {} was not read; name it to check it", relative(&path, options.here)));
     }
-    let roots::Applications { nodes, is_whole } = roots::followed(&directory, candidates, options).await?;
-    Ok(Some(relations::repository(nodes, is_whole)).filter(|repository| !repository.applications.is_empty()))
+    Ok(Some(roots::applications(&directory, candidates, options).await?).filter(|all| !all.is_empty()))
 }
 
 /// Returns the input as an application, together with the applications that its Flux and Argo CD objects deploy. `None`
@@ -207,7 +211,7 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
 ///
 /// # Errors
 /// The repository cannot be listed.
-pub async fn follow(input: &Path, read: &Read, options: &Options<'_>) -> Result<Option<Repository>, Error> {
+pub async fn follow(input: &Path, read: &Read, options: &Options<'_>) -> Result<Option<Vec<Application>>, Error> {
     if read.manifests.iter().all(|manifest| Tool::of(manifest).is_none()) {
         return Ok(None);
     }

@@ -1,14 +1,15 @@
 //! Relates the applications of a repository to each other: parents, bases, suppliers, dependencies and order. Pure.
 
 use super::following::is_repeated;
-use super::{Application, Node, Repository, Role, Tool, Unknown, lineage, names};
+use super::{Application, Node, Role, Tool, Unknown, lineage, names};
 use gauntlet_findings::Error;
 use gauntlet_manifests::Manifest;
 use gauntlet_manifests::gitops::order::Order;
 use gauntlet_manifests::gitops::{Reference, declaration};
 
-/// Builds the repository from its nodes. `is_whole` says whether the search began at the repository's root.
-pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
+/// Turns nodes into applications, each after its parent and its dependencies. `is_whole` says whether the search
+/// began at the repository's root.
+pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Vec<Application> {
     names::assign(&mut nodes);
     let kept: Vec<usize> = (0..nodes.len()).filter(|index| keep_own_objects(&mut nodes, *index)).collect();
     let order = add_dependencies(&mut nodes, is_whole);
@@ -34,7 +35,7 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
             ..current.clone()
         }
     };
-    Repository { applications: sorted.into_iter().map(application).collect() }
+    sorted.into_iter().map(application).collect()
 }
 
 /// If the node has no parent, removes those of its objects that a Flux or Argo CD application of the same cluster also

@@ -6,7 +6,7 @@ use super::candidates::{self, Candidate, Candidates, Form};
 use super::checkout::Directory;
 use super::following::Follower;
 use super::rendering::Rendering;
-use super::{Node, Options, Role, Unknown};
+use super::{Application, Node, Options, Role, Unknown, relations};
 use crate::deployment::manifests::relative;
 use gauntlet_findings::Error;
 use gauntlet_machine::confinement::repository_of;
@@ -21,15 +21,8 @@ const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
 /// Usual names of directories with examples and tests. A real application never depends on their objects.
 const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
 
-/// The applications below a directory.
-pub struct Applications {
-    pub nodes: Vec<Node>,
-    /// Whether the directory is the top of the repository.
-    pub is_whole: bool,
-}
-
 /// All applications below a directory.
-pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<Applications, Error> {
+pub async fn applications(input: &Path, found: Candidates, options: &Options<'_>) -> Result<Vec<Application>, Error> {
     let is_base = |subject: &Candidate| {
         subject.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&subject.path))
     };
@@ -62,7 +55,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
     let mut roots = search.entrances(&declaring).await;
     let deployed = search.follow(roots.clone()).await;
     roots.extend(search.remaining(&[declaring, others].concat(), &deployed).await);
-    Ok(Applications { nodes: search.follow(roots).await, is_whole: checkout.top == input })
+    Ok(relations::repository(search.follow(roots).await, checkout.top == input))
 }
 
 struct Search<'a> {

@@ -36,7 +36,7 @@ async fn discovered(files: &[(&str, &str)]) -> Vec<Application> {
         no_install: true,
         is_exhaustive: true,
     };
-    discover(here, &options).await.unwrap().map(|repository| repository.applications).unwrap_or_default()
+    discover(here, &options).await.unwrap().unwrap_or_default()
 }
 
 fn names(all: &[Application]) -> Vec<&str> {

@@ -1,6 +1,6 @@
 //! Finds the applications that the command line selects, and lists all of them if the choice is ambiguous.
 
-use super::{lineage, manifests_of, position};
+use super::{lineage, position};
 use crate::deployment::repository::Application;
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{Error, suggest};
@@ -59,7 +59,7 @@ pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
 }
 
 fn workloads(application: &Application) -> usize {
-    let manifests = manifests_of(application).iter().filter(|manifest| !super::controllers::is_part_of_flux(manifest));
+    let manifests = application.manifests().iter().filter(|manifest| !super::controllers::is_part_of_flux(manifest));
     manifests.filter(|manifest| spec_path(&manifest.object).is_some()).count()
 }
 

@@ -106,7 +106,7 @@ impl Selection {
     }
 
     fn add(&mut self, application: &Application, after: Vec<usize>, reason: Option<&str>) {
-        let manifests = manifests_of(application).to_vec();
+        let manifests = application.manifests().to_vec();
         let rules = rules(application);
         let by = application.content.as_ref().ok().map(|content| content.by.clone());
         self.units.push(Unit { manifests, by, rules, declaration: application.declaration.clone(), after });
@@ -129,7 +129,7 @@ pub fn rules(application: &Application) -> Rules {
     match application.tool {
         Tool::ArgoCd => Rules::ArgoCd,
         Tool::FluxKustomization | Tool::HelmRelease => Rules::Flux,
-        Tool::Overlay => Rules::from_manifests(manifests_of(application), is_release(application)),
+        Tool::Overlay => Rules::from_manifests(application.manifests(), application.chart().is_some()),
     }
 }
 
@@ -186,21 +186,13 @@ fn dependencies(all: &[Application], at: usize) -> BTreeSet<usize> {
     lineage(all, at).flat_map(|ancestor| &all[ancestor].depends_on).filter_map(|name| position(all, name)).collect()
 }
 
-fn manifests_of(application: &Application) -> &[Manifest] {
-    application.content.as_ref().map_or(&[], |content| &content.manifests)
-}
-
-fn is_release(application: &Application) -> bool {
-    application.content.as_ref().is_ok_and(|content| content.by.chart().is_some())
-}
-
 /// Returns the reason why two applications cannot be deployed to the same cluster, or `None` if they can.
 fn conflict(one: &Application, other: &Application) -> Option<String> {
     let [first, second] = [&one.name, &other.name];
     if let Some(found) = shared_object(one, other) {
         return Some(format!("{} is defined twice: by {first} and by {second}", name_of(&found.object)));
     }
-    let service = (one.cluster != other.cluster).then(|| shared_service(manifests_of(one), manifests_of(other)))??;
+    let service = (one.cluster != other.cluster).then(|| shared_service(one.manifests(), other.manifests()))??;
     Some(format!("{} selects the pods of both {first} and {second}", name_of(&service.object)))
 }
 
@@ -219,14 +211,15 @@ pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<
 /// Finds an object that both applications define, with different content. If both are Helm releases, equal content is a
 /// conflict too, since Helm refuses an object that belongs to another release.
 fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Manifest> {
-    let are_releases = is_release(one) && is_release(other);
+    let are_releases = one.chart().is_some() && other.chart().is_some();
     let may_be_shared = |manifest: &Manifest| {
         ["Namespace", "CustomResourceDefinition"].contains(&manifest.kind())
             || (are_releases && sync::is_hook(&manifest.object))
             || gauntlet_manifests::gitops::is_of_controller(manifest)
     };
-    manifests_of(one).iter().filter(|manifest| !may_be_shared(manifest)).find(|candidate| {
-        manifests_of(other)
+    one.manifests().iter().filter(|manifest| !may_be_shared(manifest)).find(|candidate| {
+        other
+            .manifests()
             .iter()
             .any(|manifest| is_same(candidate, manifest) && (are_releases || manifest.object != candidate.object))
     })

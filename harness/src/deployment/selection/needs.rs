@@ -1,7 +1,7 @@
 //! Finds an application's *suppliers*. If an application refers to an object that it does not contain, the supplier is
 //! the sibling (an application of the same cluster) that provides the object.
 
-use super::{manifests_of, position};
+use super::position;
 use crate::deployment::repository::Application;
 use gauntlet_manifests::address::service_names;
 use gauntlet_manifests::pod_template::service_account;
@@ -67,17 +67,16 @@ impl Reference {
 pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
     let mut suppliers = vec![Vec::new(); all.len()];
     let offers: Vec<BTreeSet<Reference>> =
-        all.iter().map(|application| offers(&Manifests::new(manifests_of(application)))).collect();
+        all.iter().map(|application| offers(&Manifests::new(application.manifests()))).collect();
     for cluster in BTreeSet::from_iter(all.iter().map(|application| &application.cluster)) {
         let members: Vec<usize> = (0..all.len()).filter(|at| all[*at].cluster == *cluster).collect();
         let shared = all[members[0]].suppliers.iter().filter_map(|name| position(all, name));
         let siblings: Vec<usize> = members.iter().copied().chain(shared).collect();
-        let cluster_manifests: Vec<Manifest> =
-            siblings.iter().flat_map(|at| manifests_of(&all[*at])).cloned().collect();
+        let cluster_manifests: Vec<Manifest> = siblings.iter().flat_map(|at| all[*at].manifests()).cloned().collect();
         let cluster_manifests = Manifests::new(&cluster_manifests);
         let calls = declared::graph(&cluster_manifests);
         for member in members {
-            let references = references(&Manifests::new(manifests_of(&all[member])), &cluster_manifests, &calls);
+            let references = references(&Manifests::new(all[member].manifests()), &cluster_manifests, &calls);
             for Dependency { wanted, is_required } in
                 references.into_iter().filter(|dependency| !offers[member].contains(&dependency.wanted))
             {
@@ -105,7 +104,7 @@ fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option
             && wanted.is_named_after(manifest)
             && !gauntlet_manifests::gitops::is_of_controller(manifest)
     };
-    first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_wanted_resource))
+    first(&|application| custom::active(application.manifests(), false).into_iter().any(is_wanted_resource))
         .or_else(|| {
             first(&|application| {
                 is_unread(application)

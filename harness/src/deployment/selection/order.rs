@@ -3,7 +3,7 @@
 //! result as Flux and Argo CD, which retry until those objects exist.
 
 use super::needs::Supplier;
-use super::{dependencies, lineage, manifests_of};
+use super::{dependencies, lineage};
 use crate::deployment::repository::{Application, Tool};
 use gauntlet_manifests::sync;
 use std::collections::BTreeSet;
@@ -42,7 +42,7 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
 fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let child_step = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
-    let others = manifests_of(&all[parent]).iter();
+    let others = all[parent].manifests().iter();
     let others = others
         .filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_manifests::gitops::is_of_controller(manifest));
     let steps = BTreeSet::from_iter(others.flat_map(|manifest| sync::steps(&manifest.object)));

@@ -2,14 +2,13 @@
 //! deploy. Without these objects, a test could pass although the real Namespace would refuse a pod, or a policy would
 //! block it.
 
-use super::manifests_of;
 use crate::deployment::repository::Application;
 use gauntlet_manifests::Manifest;
 use gauntlet_manifests::selector::service_selects;
 use gauntlet_manifests::workload::Workload;
 
 pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
-    let chosen_manifest = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));
+    let chosen_manifest = || chosen.iter().flat_map(|at| all[*at].manifests());
     let mut found = Vec::new();
     for (_, other) in
         all.iter().enumerate().filter(|(at, application)| !chosen.contains(at) && application.overlays.is_empty())
@@ -18,12 +17,12 @@ pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
             .iter()
             .map(|at| &all[*at])
             .filter(|application| application.cluster == other.cluster || application.suppliers.contains(&other.name))
-            .flat_map(manifests_of);
+            .flat_map(Application::manifests);
         let workloads = Vec::from_iter(
             siblings.filter_map(|manifest| Workload::from_manifest(manifest).or(Workload::from_pod(manifest))),
         );
         let affecting =
-            manifests_of(other).iter().filter(|manifest| workloads.iter().any(|pods| affects(manifest, pods)));
+            other.manifests().iter().filter(|manifest| workloads.iter().any(|pods| affects(manifest, pods)));
         let is_new = |manifest: &&Manifest| {
             manifest.kind() == "Namespace"
                 || !chosen_manifest().any(|chosen_manifest| super::is_same(chosen_manifest, manifest))
