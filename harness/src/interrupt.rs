@@ -7,7 +7,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 /// A token that is cancelled by the first SIGINT, SIGTERM or SIGHUP. Later signals are ignored, so that cleanup
-/// continues.
+/// continues: Tokio keeps its handlers for as long as the process lives.
 ///
 /// # Errors
 /// The signals cannot be caught.
@@ -27,14 +27,6 @@ pub fn token() -> Result<CancellationToken, Error> {
         // The terminal may be closed.
         let _ = writeln!(std::io::stderr(), "interrupted: cleaning up");
         cancelled.cancel();
-        // Keep catching signals, since the default action would terminate the program during cleanup.
-        loop {
-            tokio::select! {
-                _ = interrupt.recv() => {}
-                _ = terminate.recv() => {}
-                _ = hang_up.recv() => {}
-            }
-        }
     });
     Ok(token)
 }

@@ -2,14 +2,14 @@
 //! themselves, as in mutation testing. It runs scenarios on the healthy deployment, which should pass, and on
 //! *mutants*: deliberately broken variants of the deployment. A mutant is *killed* if a check detects it.
 
-use crate::junit::serialize;
+use crate::junit::{case_with_status, serialize};
 use crate::wrap::fitting;
 use askama::Template;
 use gauntlet_findings::ExitCode;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::words::plural;
 use gauntlet_recording::shard::{Inputs, Shard};
-use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -169,10 +169,7 @@ pub fn junit(system: &str, results: &[Audited]) -> Result<String, String> {
         if !matches!(audited.grade, Grade::Killed | Grade::Passed) {
             status.set_message(format!("{} {}", audited.grade.word(), audited.why).trim_end().to_owned());
         }
-        let mut case = TestCase::new(audited.name(), status);
-        case.set_classname(format!("gauntlet.audit.{system}"));
-        case.set_time(audited.took);
-        suite.add_test_case(case);
+        suite.add_test_case(case_with_status(&format!("audit.{system}"), &audited.name(), status, audited.took));
     }
     serialize([suite])
 }
@@ -195,7 +192,6 @@ struct Page<'a> {
     summary: String,
     /// Each result with the verdict (`passed`, `failed` or `inconclusive`) that selects its colour.
     results: Vec<(&'static str, &'a Audited)>,
-    style: &'static str,
 }
 
 /// Renders an HTML report with every result, unexpected results first.
@@ -210,8 +206,7 @@ pub fn html(system: &str, all: &[Audited]) -> Result<String, String> {
     };
     let mut results: Vec<_> = all.iter().map(|audited| (word(audited.grade.exit()), audited)).collect();
     results.sort_by_key(|(word, audited)| (*word, audited.name()));
-    let page = Page { system, word: word(exit_code(all)), summary: summary(all), results, style: crate::html::STYLE };
-    page.render().map_err(|error| format!("cannot write the HTML report: {error}"))
+    crate::html::render_page(&Page { system, word: word(exit_code(all)), summary: summary(all), results })
 }
 
 #[cfg(test)]

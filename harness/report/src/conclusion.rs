@@ -13,34 +13,33 @@ pub fn line(run: &RunModel) -> String {
         let count = run.count(word) + unfinished;
         (count, format!("{count} {word}{suffix}"))
     });
-    let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
     let untested = coverage::gaps(run).len();
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let other_counts = [
-        counted(checks.filter(|check| check.outcome == Outcome::ExpectedFailure).count(), "expected failure"),
+        counted(run.checks_with(Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
         (untested, format!("{} not tested", plural(untested, "part"))),
     ];
     let counts: Vec<String> =
         verdict_counts.into_iter().chain(other_counts).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
-    format!("{}: {}", word(run), if counts.is_empty() { "nothing was tested".to_owned() } else { counts.join(", ") })
+    let word = if run.interrupted { "interrupted" } else { status(run) }.to_uppercase();
+    format!("{word}: {}", if counts.is_empty() { "nothing was tested".to_owned() } else { counts.join(", ") })
 }
 
 /// The verdict of the whole run.
-fn word(run: &RunModel) -> &'static str {
+pub(crate) fn status(run: &RunModel) -> &'static str {
     match run.finished.map(|finished| finished.exit) {
-        _ if run.interrupted => "INTERRUPTED",
-        _ if run.count("failed") > 0 => "FAILED",
-        Some(ExitCode::Passed) if run.count("passed") == 0 => "SKIPPED",
-        Some(ExitCode::Passed) => "PASSED",
-        _ => "INCONCLUSIVE",
+        _ if run.count("failed") > 0 => "failed",
+        Some(ExitCode::Passed) if run.count("passed") == 0 => "skipped",
+        Some(ExitCode::Passed) => "passed",
+        _ => "inconclusive",
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, model, observations};
+    use crate::model::tests::{header, judged, model};
     use gauntlet_recording::Event;
 
     #[test]
@@ -53,9 +52,8 @@ mod tests {
             (Outcome::Passed, Some(ExitCode::Inconclusive), "INCONCLUSIVE: 1 passed"),
             (Outcome::Passed, None, "INCONCLUSIVE: 1 passed"),
         ] {
-            let seen = observations(outcome);
             let end = exit.map(|exit| Event::RunFinished { exit, took_ms: 1 });
-            let events = [header(&["a"]), finished("a", seen.judge(), seen)].into_iter().chain(end);
+            let events = [header(&["a"]), judged("a", outcome)].into_iter().chain(end);
             assert_eq!(line(&model(events)), expected);
         }
     }

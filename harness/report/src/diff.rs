@@ -8,8 +8,7 @@ mod timeline;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::word;
 use crate::text::metric;
-use crate::times::PHASES;
-use gauntlet_findings::duration::HumanDuration;
+use crate::times::{PHASES, duration};
 use gauntlet_findings::terminal::printable;
 use gauntlet_findings::words::{number, plural};
 use gauntlet_manifests::digest;
@@ -18,7 +17,6 @@ use gauntlet_recording::event::RunHeader;
 use gauntlet_recording::{Metric, Verdict};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::time::Duration;
 use timeline::Side;
 
 /// Renders the differences from `before` to `after`. Identical results are only counted.
@@ -96,8 +94,7 @@ fn scenario(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome
         let name = old.or(new).map_or(String::new(), metric::title);
         let _ = writeln!(text, "  {name}: {}", change(old, new));
     }
-    let took = |ms: u64| HumanDuration(Duration::from_millis(ms));
-    let _ = writeln!(text, "  took: {} → {}", took(before.took_ms), took(after.took_ms));
+    let _ = writeln!(text, "  took: {} → {}", duration(before.took_ms), duration(after.took_ms));
 }
 
 /// Lists the check results that differ and counts the rest.
@@ -160,21 +157,16 @@ fn times(text: &mut String, scenario: &str, before: &RunModel, after: &RunModel)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, model, observations};
+    use crate::model::tests::{finished, header, judged, model, observations};
     use gauntlet_findings::Outcome;
     use gauntlet_recording::Subject;
     use gauntlet_recording::verdict::SkipReason;
 
     #[test]
     fn changes_are_listed_and_identical_results_counted() {
-        let passed = observations(Outcome::Passed);
         let mut failed = observations(Outcome::Failed);
         failed.checks[0].metrics[0].value = 18.2;
-        let before = model([
-            header(&["a", "b"]),
-            finished("a", passed.judge(), passed.clone()),
-            finished("b", passed.judge(), passed.clone()),
-        ]);
+        let before = model([header(&["a", "b"]), judged("a", Outcome::Passed), judged("b", Outcome::Passed)]);
         let after = model([header(&["a"]), finished("a", failed.judge(), failed)]);
         let text = render(&before, &after);
         for expected in [
@@ -186,7 +178,7 @@ mod tests {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");
         }
         assert!(is_worse(&before, &after) && !is_worse(&after, &before));
-        let without_a = model([header(&["b"]), finished("b", passed.judge(), passed)]);
+        let without_a = model([header(&["b"]), judged("b", Outcome::Passed)]);
         assert!(is_worse(&before, &without_a) && !is_worse(&before, &before));
         let skipped = Verdict::Skipped { reason: SkipReason::Stopped };
         let now_skipped = model([header(&["a", "b"]), finished("a", skipped, observations(Outcome::Passed))]);

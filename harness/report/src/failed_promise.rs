@@ -1,6 +1,7 @@
 //! The summary text of failed promises, shared by all reports. A *promise* is a guarantee that the system's contract
 //! states, such as "a replica takes over from a lost primary".
 
+use crate::lists::distinct;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::check::{lists_examples, summary};
@@ -32,12 +33,7 @@ pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
     let observations = &outcome.observations;
     let mut results: Vec<&CheckResult> =
         observations.checks.iter().filter(|result| result.is_failed() && !observations.is_in_doubt(result)).collect();
-    let mut promises: Vec<&str> = Vec::new();
-    for result in &results {
-        if !promises.contains(&result.check.promise.as_str()) {
-            promises.push(&result.check.promise);
-        }
-    }
+    let promises = distinct(results.iter().copied().map(|result| result.check.promise.as_str()));
     results.sort_by_key(|result| (summary(result).is_none(), result.moment.is_none()));
     let promise_entry = |id: &str| {
         let mut promise_results = results.iter().copied().filter(|result| result.check.promise == id);
@@ -132,16 +128,6 @@ impl<'a> FailedPromise<'a> {
             .chain(results.map(|result| format!("  {}", seen(result).replace('\n', "\n    "))))
             .collect()
     }
-}
-
-fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
-    let mut all = Vec::new();
-    for item in items {
-        if !all.contains(&item) {
-            all.push(item);
-        }
-    }
-    all
 }
 
 /// Where the cause is in the manifests, such as `deploy/db.yaml:20 (StatefulSet db, containers[db].livenessProbe)`. The
@@ -366,8 +352,7 @@ mod tests {
         seen.checks[0].recorded_ms = Some(10);
         seen.checks.push(Check::new("a", "steady", "q").failed(Finding::quote("no pod")).at(30));
         seen.errors.push("cannot start the node".into());
-        let events = [header(&["a"]), finished("a", seen.judge(), seen)];
-        let run = model(events);
+        let run = model([header(&["a"]), finished("a", seen.judge(), seen)]);
         let reasons = run.outcomes[0].reasons(&run);
         assert_eq!(
             reasons[2..],

@@ -2,6 +2,7 @@
 //! `docs/reference/json-output.md` describes their fields.
 
 use crate::audit::Audited;
+use crate::conclusion;
 use crate::diff::is_worse;
 use crate::model::{RunModel, ScenarioOutcome};
 use gauntlet_checks::recheck::Recheck;
@@ -30,7 +31,7 @@ pub fn run(run: &RunModel, directory: &Path) -> Value {
     let errors = run.errors.iter().map(|error| json!({"message": error.message, "hints": error.hints}));
     json!({
         "id": header.map(|header| header.run.as_str()),
-        "status": run_status(run),
+        "status": conclusion::status(run),
         "exit_code": run.finished.map(|finished| finished.exit.code()),
         "system": header.map(|header| &header.system),
         "overlay": header.map(|header| &header.overlay),
@@ -49,15 +50,6 @@ pub fn run(run: &RunModel, directory: &Path) -> Value {
         "notes": run.caveats(),
         "errors": Vec::from_iter(errors),
     })
-}
-
-fn run_status(run: &RunModel) -> &'static str {
-    match run.finished.map(|finished| finished.exit) {
-        _ if run.count("failed") > 0 => "failed",
-        Some(ExitCode::Passed) if run.count("passed") == 0 => "skipped",
-        Some(ExitCode::Passed) => "passed",
-        _ => "inconclusive",
-    }
 }
 
 fn scenario(run: &RunModel, outcome: &ScenarioOutcome) -> Value {
@@ -160,13 +152,12 @@ pub fn audit(system: &str, all: &[Audited], exit: ExitCode) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, model, observations};
+    use crate::model::tests::{header, judged, model};
     use gauntlet_findings::Outcome;
     use gauntlet_recording::Event;
 
     fn run_with(outcome: Outcome, exit: ExitCode) -> RunModel {
-        let seen = observations(outcome);
-        model([header(&["a"]), finished("a", seen.judge(), seen), Event::RunFinished { exit, took_ms: 1 }])
+        model([header(&["a"]), judged("a", outcome), Event::RunFinished { exit, took_ms: 1 }])
     }
 
     #[test]

@@ -6,16 +6,15 @@
 //! promise of the contract.
 
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use crate::reporter::Reporter;
+use crate::promise_result::{JudgedPromise, Status};
 use crate::text::metric;
-use crate::text::verdict::{control, reasons};
+use crate::text::verdict::control;
 use crate::{promises, text};
 use chrono::DateTime;
 use gauntlet_findings::terminal::printable;
 use gauntlet_recording::verdict::FaultRecord;
 
-use gauntlet_recording::{CheckResult, Metric, Observations, Verdict};
+use gauntlet_recording::{CheckResult, Metric, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -26,26 +25,6 @@ const OVERVIEWS: [&str; 2] = ["summary.txt", "events.txt"];
 
 /// The maximum number of logs that a test case links. The HTML report links all logs.
 const ATTACHED_LOGS: usize = 5;
-
-/// Writes a JUnit file when the run has finished.
-pub struct Writer {
-    path: PathBuf,
-    /// The run's directory, which has the attachments.
-    directory: PathBuf,
-}
-
-impl Writer {
-    pub fn new(path: PathBuf, directory: PathBuf) -> Self {
-        Self { path, directory }
-    }
-}
-
-impl Reporter for Writer {
-    fn finish(&mut self, run: &RunModel) -> Result<(), String> {
-        let text = render(run, &self.directory)?;
-        std::fs::write(&self.path, text).map_err(|error| format!("cannot write {}: {error}", self.path.display()))
-    }
-}
 
 /// Serializes test suites as XML that is valid for Jenkins. Every JUnit file of Gauntlet is made here.
 pub(crate) fn serialize(suites: impl IntoIterator<Item = TestSuite>) -> Result<String, String> {
@@ -66,9 +45,9 @@ pub(crate) fn without_attachments(text: &str) -> String {
 /// # Errors
 /// XML serialization failed.
 pub fn unfinished() -> Result<String, String> {
-    let verdict = Verdict::error("Gauntlet ended before it had a result; see its output for the reason");
+    let message = "Gauntlet ended before it had a result; see its output for the reason";
     let mut suite = TestSuite::new("gauntlet");
-    suite.add_test_case(test_case("command", "gauntlet", &verdict, Duration::ZERO));
+    suite.add_test_case(error_case("command", "gauntlet", message));
     serialize([suite])
 }
 
@@ -89,19 +68,19 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     suite.add_properties(run.outcomes.iter().flat_map(|outcome| properties(run, outcome)));
     suite.add_test_cases(run.outcomes.iter().map(|outcome| case(run, outcome, directory)));
     suite.add_test_cases(run.unjudged().into_iter().map(|name| {
-        let verdict = Verdict::error("the run ended before this scenario had a result");
-        test_case(system, name, &verdict, Duration::ZERO)
+        let message = "the run ended before this scenario had a result";
+        error_case(system, name, message)
     }));
     for (n, error) in run.errors.iter().enumerate() {
         let text = std::iter::once(&error.message).chain(&error.hints).cloned().collect::<Vec<_>>().join("\n");
         let name = format!("run: {} ({})", error.stage.title(), n + 1);
-        suite.add_test_case(test_case(system, &name, &Verdict::error(text), Duration::ZERO));
+        suite.add_test_case(error_case(system, &name, &text));
     }
     // An empty shard is not an error: there may be more shards than scenarios.
     let is_idle_shard = run.finished.is_some() && run.header.as_ref().is_some_and(|header| header.part_of.is_some());
     if suite.test_cases.is_empty() && !is_idle_shard {
-        let verdict = Verdict::error("the run ended before any scenario had a result");
-        suite.add_test_case(test_case(system, "run", &verdict, Duration::ZERO));
+        let message = "the run ended before any scenario had a result";
+        suite.add_test_case(error_case(system, "run", message));
     }
     serialize(std::iter::once(suite).chain(promises(run)))
 }
@@ -131,13 +110,11 @@ fn without_root_skipped_attribute(text: &str) -> String {
 /// A suite with a test case for each promise. `None` if the contract has no promises.
 fn promises(run: &RunModel) -> Option<TestSuite> {
     let promises = promises::judge_all(run);
-    let name = format!("gauntlet.{}.promises", system(run));
-    let mut suite = TestSuite::new(name.as_str());
+    let class = format!("{}.promises", system(run));
+    let mut suite = TestSuite::new(format!("gauntlet.{class}"));
     suite.set_time(Duration::ZERO);
     suite.add_test_cases(promises.iter().map(|promise| {
-        let mut case = TestCase::new(promise.promised.id.as_str(), status_of_promise(promise));
-        case.set_classname(name.as_str());
-        case.set_time(Duration::ZERO);
+        let mut case = case_with_status(&class, &promise.promised.id, status_of_promise(promise), Duration::ZERO);
         case.set_system_out(without_attachments(&format!(
             "{} ({})",
             promise.promised.says, promise.promised.reference
@@ -150,14 +127,14 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
 /// A promise's test status. An inconclusive promise is an error. Any other promise that has neither fully passed nor
 /// failed is reported as skipped, with the reason.
 fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
-    let mut status = match &promise.result {
-        PromiseResult::Passed => return TestCaseStatus::success(),
-        PromiseResult::Failed { .. } => TestCaseStatus::non_success(NonSuccessKind::Failure),
-        PromiseResult::NotJudged(NotJudged::Inconclusive { .. }) => TestCaseStatus::non_success(NonSuccessKind::Error),
+    let mut status = match promise.result.status {
+        Status::Passed => return TestCaseStatus::success(),
+        Status::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        Status::Inconclusive => TestCaseStatus::non_success(NonSuccessKind::Error),
         _ => TestCaseStatus::skipped(),
     };
-    let word = text::promise::word(&promise.result);
-    let why = text::promise::why(&promise.result).unwrap_or_default();
+    let word = promise.result.status.word();
+    let why = promise.result.why.as_deref().unwrap_or_default();
     let message = format!("{word}: {why}");
     status.set_message(message.lines().next().unwrap_or(word));
     status.set_type(word);
@@ -265,20 +242,19 @@ fn attachments<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<&'a s
 }
 
 fn fault(fault: &FaultRecord) -> String {
-    let effect = fault.effect.to_string();
-    let healed = fault.healed.to_string();
-    let description = fault.description.clone();
+    let FaultRecord { description, effect, healed, .. } = fault;
     let control = control(&fault.control);
     format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  baseline: {control}")
 }
 
-fn test_case(system: &str, name: &str, verdict: &Verdict, took: Duration) -> TestCase {
-    case_with_status(system, name, status(verdict, &reasons(verdict, &Observations::default())), took)
+fn error_case(system: &str, name: &str, message: &str) -> TestCase {
+    case_with_status(system, name, status(&Verdict::error(message), &[message.to_owned()]), Duration::ZERO)
 }
 
-fn case_with_status(system: &str, name: &str, status: TestCaseStatus, took: Duration) -> TestCase {
+/// A test case of the class `gauntlet.CLASS`.
+pub(crate) fn case_with_status(class: &str, name: &str, status: TestCaseStatus, took: Duration) -> TestCase {
     let mut case = TestCase::new(name, status);
-    case.set_classname(format!("gauntlet.{system}"));
+    case.set_classname(format!("gauntlet.{class}"));
     case.set_time(took);
     case
 }

@@ -22,6 +22,7 @@
 //! - [`html`]: the HTML report
 //! - [`times`]: durations of stages and phases
 //! - [`promise_result`]: the results that a promise can have
+//! - `lists`: distinct and grouped items
 
 pub mod audit;
 pub mod conclusion;
@@ -34,6 +35,7 @@ pub mod html;
 pub mod json;
 pub mod junit;
 pub mod lint;
+mod lists;
 pub mod markdown;
 pub mod matrix;
 pub mod merge;

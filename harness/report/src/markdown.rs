@@ -4,15 +4,14 @@ use crate::failed_promise::{self, FailedPromise};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::reporter::Reporter;
+use crate::times::duration;
 use crate::{conclusion, coverage, exposure, promises, repeats, scope, text};
-use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::terminal::{printable, without_controls};
 use gauntlet_recording::{Metric, Verdict};
 use std::fmt::Write as _;
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
 use std::path::PathBuf;
-use std::time::Duration;
 
 /// Appends to a file when the run finishes, since CI systems collect the summaries of several steps in one file.
 pub struct Writer {
@@ -73,7 +72,7 @@ pub fn render(run: &RunModel) -> String {
     }
     text.push_str("\n| scenario | verdict | took | metrics |\n|---|---|---|---|\n");
     for outcome in &run.outcomes {
-        let took = HumanDuration(Duration::from_millis(outcome.took_ms));
+        let took = duration(outcome.took_ms);
         let name = escaped(&outcome.scenario);
         let _ = writeln!(text, "| {name} | {} | {took} | {} |", outcome.verdict.word(), metrics(outcome));
     }
@@ -108,10 +107,10 @@ fn promises(run: &RunModel) -> String {
     for (section, promises) in by_section(&promises) {
         let _ = writeln!(rows, "| **{}** | | |", escaped(section));
         for promise in promises {
-            let why = text::promise::why(&promise.result).unwrap_or_default();
+            let why = promise.result.why.as_deref().unwrap_or_default();
             let says = escaped(&promise.promised.says);
             let id = escaped(&promise.promised.id);
-            let _ = writeln!(rows, "| {says} ({id}) | {} | {} |", text::promise::word(&promise.result), escaped(&why));
+            let _ = writeln!(rows, "| {says} ({id}) | {} | {} |", promise.result.status.word(), escaped(why));
         }
     }
     let headline = escaped(&headline);
@@ -123,8 +122,7 @@ fn times(run: &RunModel) -> String {
     if all.is_empty() {
         return String::new();
     }
-    let rows: String =
-        all.iter().map(|(what, ms)| format!("| {what} | {} |\n", HumanDuration(Duration::from_millis(*ms)))).collect();
+    let rows: String = all.iter().map(|(what, ms)| format!("| {what} | {} |\n", duration(*ms))).collect();
     format!(
         "\n<details><summary>Where the time went</summary>\n\n| on all clusters together | took |\n|---|---|\n\
          {rows}\n</details>\n"

@@ -39,7 +39,7 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
         shards.push((part.directory.clone(), whole_run.shard, inputs(model, header, whole_run)));
     }
     shard::check_complete(&shards)?;
-    let MergedHeader { header, allow_empty } = header(&models, run).ok_or("there is no shard")?;
+    let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
     let mut reported_symptoms = BTreeSet::new();
     for part in &mut parts {
         part.records.iter_mut().for_each(|record| discard_duplicate_failure(&mut record.event, &mut reported_symptoms));
@@ -120,15 +120,9 @@ fn inputs(run: &RunModel, header: &RunHeader, whole_run: &Whole) -> Inputs {
     common_inputs.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(image_inputs).collect()
 }
 
-/// The header of the run that the shards form.
-struct MergedHeader {
-    header: RunHeader,
-    /// Whether the merged run may have no scenarios.
-    allow_empty: bool,
-}
-
-/// Combines the shards' headers, starting from the first shard's header. `None` if there is no shard.
-fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
+/// Combines the shards' headers, starting from the first shard's header. Also returns whether the merged run may have
+/// no scenarios. `None` if there is no shard.
+fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
     let mut headers: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(shard_header).collect();
     headers.sort_by_key(|(_, whole_run)| whole_run.shard.number);
     let (first, whole_run) = *headers.first()?;
@@ -147,7 +141,7 @@ fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
         let seeds = headers.iter().map(|(other, _)| other.seed.to_string()).collect();
         header.remarks.push(Finding::from(SeveralSeeds { seeds }));
     }
-    Some(MergedHeader { header, allow_empty: whole_run.allow_empty })
+    Some((header, whole_run.allow_empty))
 }
 
 /// Removes duplicate reports that the deployment did not start. Each shard reports such a failure as an extra scenario,

@@ -187,6 +187,15 @@ impl RunModel {
         self.outcomes.iter().find(|outcome| outcome.scenario == scenario)
     }
 
+    /// The results of all scenarios.
+    pub fn checks(&self) -> impl Iterator<Item = &CheckResult> {
+        self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks)
+    }
+
+    pub fn checks_with(&self, wanted: Outcome) -> impl Iterator<Item = &CheckResult> {
+        self.checks().filter(move |result| result.outcome == wanted)
+    }
+
     /// The promise with this id.
     pub fn promise(&self, id: &str) -> Option<&Promised> {
         self.header.iter().flat_map(|header| &header.promises).find(|promised| promised.id == id)
@@ -282,13 +291,12 @@ impl RunModel {
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
         // `images` describes the other packaged programs.
-        let is_requested = |resolved: &ResolvedImage| matches!(resolved, ResolvedImage::Packaged { because: None, .. });
-        let packaged = self.resolved_images.iter().filter(|(_, resolved)| is_requested(resolved));
-        let version = |(image, resolved): (&String, &ResolvedImage)| match resolved {
-            ResolvedImage::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
-            _ => image.clone(),
+        let requested = |(image, resolved): (&String, &ResolvedImage)| match resolved {
+            ResolvedImage::Packaged { because: None, version: Some(version) } => Some(format!("{version} for {image}")),
+            ResolvedImage::Packaged { because: None, version: None } => Some(image.clone()),
+            _ => None,
         };
-        let packaged: Vec<String> = packaged.map(version).collect();
+        let packaged: Vec<String> = self.resolved_images.iter().filter_map(requested).collect();
         if !packaged.is_empty() {
             caveats.push(format!(
                 "packaged programs of this machine ran in place of these images: {}",
@@ -301,18 +309,16 @@ impl RunModel {
     /// The distinct warnings of all scenarios, each with its promise. If a call between workloads is already reported
     /// as a failure, it is not repeated as a warning.
     pub fn warnings(&self) -> BTreeSet<String> {
-        let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let line = |result: &CheckResult| match result.failure().filter(|_| !result.is_unconfirmed()) {
             Some(failure) => format!("warning: {failure} ({})", result.check.promise),
             None => describe_result(result),
         };
-        let failures: Vec<&Finding> =
-            checks.clone().filter(|result| result.is_failed()).map(|result| &result.finding).collect();
+        let failures: Vec<&Finding> = self.checks_with(Outcome::Failed).map(|result| &result.finding).collect();
         let shown = |result: &CheckResult| {
             let finding = failed::without_failed_calls(&result.finding, &failures)?;
             Some(line(&CheckResult { finding, ..result.clone() }))
         };
-        checks.filter(|result| result.outcome == Outcome::Warning).filter_map(shown).collect()
+        self.checks_with(Outcome::Warning).filter_map(shown).collect()
     }
 
     /// Why a failure is expected. `None` for every other result.
@@ -330,8 +336,7 @@ impl RunModel {
     /// Whether the checks that this entry expects to fail have run, and have all passed. Always false for a failure
     /// that is marked as intermittent.
     fn passed_unexpectedly(&self, entry: &ExpectedFailure) -> bool {
-        let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        let mut checks = checks.filter(|result| expected_failure::covers(entry, &result.check)).peekable();
+        let mut checks = self.checks().filter(|result| expected_failure::covers(entry, &result.check)).peekable();
         !entry.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
     }
 

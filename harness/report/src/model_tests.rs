@@ -62,6 +62,12 @@ pub(crate) fn finished(scenario: &str, verdict: Verdict, observations: Observati
     }
 }
 
+/// The end of a scenario whose only check has this outcome.
+pub(crate) fn judged(scenario: &str, outcome: Outcome) -> Event {
+    let seen = observations(outcome);
+    finished(scenario, seen.judge(), seen)
+}
+
 pub(crate) fn skipped() -> Verdict {
     Verdict::Skipped { reason: SkipReason::NotApplicable { cause: Finding::quote("nothing to test") } }
 }
@@ -86,18 +92,16 @@ fn junit(run: &RunModel) -> String {
     crate::junit::render(run, Path::new("r")).unwrap()
 }
 
-fn every_report(run: &RunModel) -> impl Iterator<Item = String> {
+pub(crate) fn every_report(run: &RunModel) -> impl Iterator<Item = String> {
     for_people(run).into_iter().chain([junit(run)])
 }
 
 /// One scenario of each verdict.
 pub(crate) fn every_verdict() -> RunModel {
-    let passed = observations(Outcome::Passed);
-    let failed = observations(Outcome::Failed);
     let events = [
         header(&["a.passed", "b.failed", "c.inconclusive", "d.skipped"]),
-        finished("a.passed", passed.judge(), passed),
-        finished("b.failed", failed.judge(), failed),
+        judged("a.passed", Outcome::Passed),
+        judged("b.failed", Outcome::Failed),
         finished("c.inconclusive", Verdict::error("lost the cluster"), Observations::default()),
         finished("d.skipped", skipped(), Observations::default()),
         Event::RunFinished { exit: ExitCode::Failed, took_ms: 90_000 },
@@ -186,8 +190,7 @@ fn unconfirmed_promises_and_stubs_are_caveats() {
 
 #[test]
 fn a_run_that_judged_nothing_says_so_in_every_report() {
-    let events = [header(&["a"]), finished("a", skipped(), Observations::default())];
-    let run = model(events);
+    let run = model([header(&["a"]), finished("a", skipped(), Observations::default())]);
     for report in for_people(&run) {
         assert!(report.contains("every scenario was skipped"), "{report}");
     }
@@ -211,9 +214,7 @@ fn a_run_of_stubs_alone_has_passed_for_its_manifests_only() {
     let stubs = ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stub that does nothing".to_owned())).into();
     let remarks = vec![Finding::quote("custom resources without a CRD were left out: 1 Certificate")];
     let header = RunHeader { stubs, remarks, ..header };
-    let passed = observations(Outcome::Passed);
-    let events = [Event::RunStarted(header), cluster_ready(), finished("a", passed.judge(), passed)];
-    let run = model(events);
+    let run = model([Event::RunStarted(header), cluster_ready(), judged("a", Outcome::Passed)]);
     for report in for_people(&run) {
         assert!(report.contains("manifests only"), "{report}");
         assert!(report.contains("1 Certificate"), "{report}");
@@ -242,9 +243,7 @@ fn stubs_are_reported_only_if_a_cluster_was_started() {
 fn duplicate_remarks_appear_once_in_every_report() {
     const SAYS: &str = "skipped: the endpoint outside";
     let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
-    let passed = observations(Outcome::Passed);
-    let events = [header(&["a"]), remark(), remark(), finished("a", passed.judge(), passed)];
-    let run = model(events);
+    let run = model([header(&["a"]), remark(), remark(), judged("a", Outcome::Passed)]);
     assert_eq!(run.caveats(), [SAYS]);
     for report in every_report(&run) {
         // Skip the first letter, which the HTML report capitalizes.
@@ -288,9 +287,7 @@ fn an_expected_failure_is_in_every_report_with_its_reason_until_it_passes_again(
 fn a_mutant_is_named_in_every_report() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let header = RunHeader { mutant: Some("redis.failover/no-replicas".into()), ..header };
-    let passed = observations(Outcome::Passed);
-    let events = [Event::RunStarted(header), finished("a", passed.judge(), passed)];
-    let run = model(events);
+    let run = model([Event::RunStarted(header), judged("a", Outcome::Passed)]);
     for report in for_people(&run) {
         assert!(report.to_lowercase().contains("a mutant of production was deployed"), "{report}");
         assert!(report.contains("on purpose: redis.failover/no-replicas"), "{report}");
@@ -303,12 +300,10 @@ fn a_mutant_is_named_in_every_report() {
 fn images_and_packaged_programs_are_in_every_report() {
     const SAYS: &str = "redis-server 7.0.15 for redis:7.2";
     const REAL: &str = "sha256:0123 from the local docker";
-    let passed = observations(Outcome::Passed);
     let packaged = ResolvedImage::Packaged { version: Some("redis-server 7.0.15".to_owned()), because: None };
     let real = ResolvedImage::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
-    let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", passed.judge(), passed)];
-    let run = model(events);
+    let run = model([header(&["a"]), cluster_ready(), Event::Images { images }, judged("a", Outcome::Passed)]);
     for report in for_people(&run) {
         assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
     }
@@ -319,9 +314,7 @@ fn images_and_packaged_programs_are_in_every_report() {
 #[test]
 fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_no_verdict() {
     const SAYS: &str = "rendered overlay has changed: expected 99999999, found 0123456789ab";
-    let passed = observations(Outcome::Passed);
-    let events = [header(&["a"]), digested(), finished("a", passed.judge(), passed)];
-    let run = model(events);
+    let run = model([header(&["a"]), digested(), judged("a", Outcome::Passed)]);
     for report in every_report(&run) {
         assert_eq!(report.matches(SAYS).count(), 1, "{report}");
     }
@@ -332,8 +325,7 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
 
 #[test]
 fn scenarios_without_a_verdict_are_known() {
-    let passed = observations(Outcome::Passed);
-    let events = [header(&["a", "b"]), finished("a", passed.judge(), passed)];
+    let events = [header(&["a", "b"]), judged("a", Outcome::Passed)];
     assert_eq!(model(events).unjudged(), ["b"]);
 }
 

@@ -1,115 +1,81 @@
 //! The results that a promise can have in a run. A *promise* is a guarantee that the system's contract states.
 
-use gauntlet_model::Capability;
-use gauntlet_model::contract::expected_failure::ExpectedFailure;
-use gauntlet_recording::CheckResult;
 use gauntlet_recording::event::Promised;
-use gauntlet_recording::verdict::SkipReason;
-use std::collections::BTreeSet;
 
 /// A promise of the contract with its result in the run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct JudgedPromise<'a> {
     pub promised: &'a Promised,
-    pub result: PromiseResult<'a>,
+    pub result: PromiseResult,
 }
 
 impl JudgedPromise<'_> {
     /// Whether the promise applies to this overlay.
     pub fn is_of_overlay(&self) -> bool {
-        !matches!(self.result, PromiseResult::NotJudged(NotJudged::OtherSystem { .. }))
+        self.result.status != Status::OtherSystem
     }
 
     pub fn is_judged(&self) -> bool {
-        !matches!(self.result, PromiseResult::NotJudged(_))
+        !matches!(
+            self.result.status,
+            Status::Inconclusive | Status::Unconfirmed { .. } | Status::OtherSystem | Status::Skipped(_)
+        )
     }
 
     /// The section of the documentation that the promise's reference names first. For example, the reference
     /// `guide.md, Security; Scaling` gives `Security`.
     pub fn section(&self) -> &str {
-        section(&self.promised.reference)
+        let reference = self.promised.reference.as_str();
+        let after_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
+        after_document.split([',', ';']).next().unwrap_or_default().trim()
     }
 }
 
 /// The combined result of a promise's checks.
 #[derive(Debug, Clone, PartialEq)]
-pub enum PromiseResult<'a> {
-    Passed,
-    /// All checks that ran passed, but at least one check was skipped. `open` is the first skipped check.
-    PassedInPart {
-        open: &'a CheckResult,
-    },
-    /// All checks that ran passed, but `scenarios` should have checked the promise too, and gave no result for it.
-    PassedWithout {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// The settings are as promised, but the program that enforces them did not run.
-    Configured {
-        program: &'a str,
-    },
-    Failed {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// A check gave a warning: the promise probably fails.
-    Warned {
-        warning: &'a CheckResult,
-    },
-    /// Failed, as expected.
-    ExpectedFailure {
-        failure: &'a CheckResult,
-        entry: Option<&'a ExpectedFailure>,
-    },
-    NotJudged(NotJudged<'a>),
+pub struct PromiseResult {
+    pub status: Status,
+    /// Why the promise did not fully pass, or where it failed. `None` if it passed.
+    pub why: Option<String>,
 }
 
-/// Why a promise was not checked.
-#[derive(Debug, Clone, PartialEq)]
-pub enum NotJudged<'a> {
-    /// No entry of the contract refers to the promise on this overlay.
-    NoEntry,
-    /// The contract of another bundled system checks the promise.
-    OtherSystem {
-        system: &'a str,
-    },
-    /// No scenario checks the promise, and the program that enforces it does not run.
-    NeedsProgram {
-        program: &'a str,
-    },
-    /// None of the scenarios that check the promise was selected.
-    NotSelected {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// The cluster cannot do what these scenarios need.
-    Capabilities {
-        scenarios: BTreeSet<&'a str>,
-        missing: BTreeSet<Capability>,
-    },
-    Skipped {
-        scenario: &'a str,
-        reason: &'a SkipReason,
-    },
-    Inconclusive {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// Checking the promise needs the real program or more time.
-    Open {
-        check: &'a CheckResult,
-    },
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Status {
+    Passed,
+    /// All checks that ran passed, but a check was skipped, or a scenario gave no result for the promise.
+    PassedInPart,
+    /// The settings are as promised, but the program that enforces them did not run.
+    Configured,
+    Failed,
+    /// A check gave a warning: the promise probably fails.
+    Warned,
+    /// Failed, as expected.
+    ExpectedFailure,
+    Inconclusive,
     /// Nobody has confirmed the promise, so its checks do not affect any verdict.
     Unconfirmed {
         has_failed: bool,
     },
-    /// The run ended before these scenarios had a result.
-    Ended {
-        scenarios: BTreeSet<&'a str>,
-    },
-    /// These scenarios ran, but found nothing to check for the promise.
-    NothingFound {
-        scenarios: BTreeSet<&'a str>,
-    },
+    /// The contract of another bundled system checks the promise.
+    OtherSystem,
+    /// Not checked, with a short form of the reason. `None` if that would only repeat the label.
+    Skipped(Option<&'static str>),
 }
 
-fn section(reference: &str) -> &str {
-    let after_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
-    after_document.split([',', ';']).next().unwrap_or_default().trim()
+impl Status {
+    pub fn because(self, why: impl ToString) -> PromiseResult {
+        PromiseResult { status: self, why: Some(why.to_string()) }
+    }
+
+    /// The label in reports.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Passed | Self::PassedInPart | Self::Configured => "passed",
+            Self::Failed => "failed",
+            Self::Warned | Self::Unconfirmed { has_failed: true } => "warning",
+            Self::ExpectedFailure => "expected failure",
+            Self::Inconclusive => "inconclusive",
+            Self::Unconfirmed { has_failed: false } | Self::OtherSystem | Self::Skipped(_) => "skipped",
+        }
+    }
 }

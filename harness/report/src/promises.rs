@@ -1,9 +1,13 @@
 //! The result of each promise in a run: passed, failed, or not checked, with a reason. Shared by all reports.
 
+use crate::lists::grouped;
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
+use crate::promise_result::{JudgedPromise, PromiseResult, Status};
+use crate::text;
+use crate::text::check::{NOT_CONFIRMED, only_settings};
 use gauntlet_checks::expected_failure;
 use gauntlet_findings::Outcome;
+use gauntlet_findings::words::list;
 use gauntlet_model::Capability;
 use gauntlet_recording::verdict::{Reason, SkipReason};
 use gauntlet_recording::{CheckResult, Verdict};
@@ -17,18 +21,11 @@ pub fn judge_all(run: &RunModel) -> Vec<JudgedPromise<'_>> {
 
 /// Groups promises by document section, in order of first appearance in the contract.
 pub fn by_section<'a, 'b>(promises: &'b [JudgedPromise<'a>]) -> Vec<(&'b str, Vec<&'b JudgedPromise<'a>>)> {
-    let mut sections: Vec<(&str, Vec<&JudgedPromise<'_>>)> = Vec::new();
-    for promise in promises {
-        match sections.iter_mut().find(|(name, _)| *name == promise.section()) {
-            Some((_, of_section)) => of_section.push(promise),
-            None => sections.push((promise.section(), vec![promise])),
-        }
-    }
-    sections
+    grouped(promises.iter().map(|promise| (promise.section(), promise)))
 }
 
 /// Combines the checks of a promise or built-in check into its result.
-pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
+pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult {
     let all =
         run.outcomes.iter().flat_map(|outcome| outcome.observations.checks.iter().map(move |result| (outcome, result)));
     let results: Vec<(&ScenarioOutcome, &CheckResult)> = all.filter(|(_, result)| result.check.promise == id).collect();
@@ -43,22 +40,20 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         result.is_failed() && outcome.verdict == Verdict::Failed && !outcome.observations.is_in_doubt(result)
     });
     if !failed.is_empty() {
-        return PromiseResult::Failed { scenarios: failed };
+        return Status::Failed.because(format!("in {}", names(failed)));
     }
     // A check counts as inconclusive if it failed after a fault that Gauntlet could not prove.
     let inconclusive = scenarios(&|_, result| result.is_failed() || result.outcome == Outcome::Inconclusive);
     if !inconclusive.is_empty() {
-        return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: inconclusive });
+        return inconclusive_in(inconclusive);
     }
     if let Some(failure) = first_with(Outcome::ExpectedFailure) {
         let mut entries = run.header.iter().flat_map(|header| &header.expected_failures);
-        return PromiseResult::ExpectedFailure {
-            failure,
-            entry: entries.find(|entry| expected_failure::matches(entry, failure)),
-        };
+        let reason = entries.find(|entry| expected_failure::matches(entry, failure)).map(text::promise::why_expected);
+        return Status::ExpectedFailure.because(format!("{}; seen: {}", reason.unwrap_or_default(), failure.finding));
     }
     if let Some(warning) = first_with(Outcome::Warning) {
-        return PromiseResult::Warned { warning };
+        return Status::Warned.because(&warning.finding);
     }
     let passed = results.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
     // Each entry belongs to one passed check. It is `Some(program)` if only settings were checked, because the program
@@ -67,22 +62,29 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     let absent_programs: Vec<Option<&str>> =
         passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
     match (absent_programs.into_iter().min(), first_with(Outcome::Skipped)) {
-        (Some(Some(program)), _) => PromiseResult::Configured { program },
-        (Some(None), Some(open)) => PromiseResult::PassedInPart { open },
+        (Some(Some(program)), _) => Status::Configured.because(only_settings(program)),
+        (Some(None), Some(open)) => Status::PassedInPart.because(format!("not all checks ran: {}", open.finding)),
         (Some(None), None) => match scenarios_without_result(run, id) {
-            scenarios if scenarios.is_empty() => PromiseResult::Passed,
-            scenarios => PromiseResult::PassedWithout { scenarios },
+            scenarios if scenarios.is_empty() => PromiseResult { status: Status::Passed, why: None },
+            others => Status::PassedInPart.because(format!("not all checks ran: no result from {}", names(others))),
         },
-        (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
+        (None, Some(open)) => Status::Skipped(Some("needs the real program or more time")).because(&open.finding),
         (None, None) if results.iter().any(|(_, result)| result.is_unconfirmed()) => {
             let has_failed = results.iter().any(|(_, result)| result.outcome == Outcome::Warning);
-            PromiseResult::NotJudged(NotJudged::Unconfirmed { has_failed })
+            let failure = if has_failed { "a check failed, but " } else { "" };
+            Status::Unconfirmed { has_failed }.because(format!("{failure}{NOT_CONFIRMED}"))
         }
-        (None, None) if !results.is_empty() => {
-            PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: scenarios(&|_, _| true) })
-        }
-        (None, None) => PromiseResult::NotJudged(why_not_checked(run, id)),
+        (None, None) if !results.is_empty() => inconclusive_in(scenarios(&|_, _| true)),
+        (None, None) => why_not_checked(run, id),
     }
+}
+
+fn inconclusive_in(scenarios: BTreeSet<&str>) -> PromiseResult {
+    Status::Inconclusive.because(format!("in {}", names(scenarios)))
+}
+
+fn names(all: impl IntoIterator<Item: ToString>) -> String {
+    list(&Vec::from_iter(all.into_iter().map(|name| name.to_string())))
 }
 
 /// The scenarios that should have checked the promise on this deployment, but gave no usable result for it.
@@ -113,22 +115,23 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
 
 /// Why no scenario checked the promise. If there are several reasons, prefers one that the user can fix with another
 /// command or another cluster.
-fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
-    let Some(header) = &run.header else { return NotJudged::NoEntry };
-    let Some(promised) = run.promise(id) else { return NotJudged::NoEntry };
+fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> PromiseResult {
+    let skipped = |label: &'static str, why: String| Status::Skipped(Some(label)).because(why);
+    let no_entry = || skipped("no entry refers to it", "no entry of the contract refers to it".to_owned());
+    let Some((header, promised)) = run.header.as_ref().zip(run.promise(id)) else { return no_entry() };
     if let Some(system) = &promised.checked_by_system {
-        return NotJudged::OtherSystem { system };
+        return Status::OtherSystem.because(format!("the system {system} checks it"));
     }
     let checking_scenarios = &promised.checked_by;
     if checking_scenarios.is_empty() {
-        let program = promised.absent_program.as_deref();
-        return program.map_or(NotJudged::NoEntry, |program| NotJudged::NeedsProgram { program });
+        let Some(program) = &promised.absent_program else { return no_entry() };
+        return skipped("needs the real program", format!("it needs the real {program}, which does not run here"));
     }
     let checks_promise = |name: &str| checking_scenarios.contains(base_name(name));
     let planned: BTreeSet<&str> =
         header.scenarios.iter().map(String::as_str).filter(|name| checks_promise(name)).collect();
     if planned.is_empty() {
-        return NotJudged::NotSelected { scenarios: checking_scenarios.iter().map(String::as_str).collect() };
+        return skipped("not selected", format!("not selected: {}", names(checking_scenarios)));
     }
     let ended: Vec<&ScenarioOutcome> =
         run.outcomes.iter().filter(|outcome| checks_promise(&outcome.scenario)).collect();
@@ -138,24 +141,26 @@ fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     };
     let inconclusive = scenarios_where(&|verdict| matches!(verdict, Verdict::Inconclusive { .. }));
     if !inconclusive.is_empty() {
-        return NotJudged::Inconclusive { scenarios: inconclusive };
+        return inconclusive_in(inconclusive);
     }
     let missing: BTreeSet<Capability> = ended.iter().flat_map(|outcome| missing(&outcome.verdict)).collect();
     if !missing.is_empty() {
-        return NotJudged::Capabilities {
-            scenarios: scenarios_where(&|verdict| !self::missing(verdict).is_empty()),
-            missing,
-        };
+        let scenarios = scenarios_where(&|verdict| !self::missing(verdict).is_empty());
+        let needs = if scenarios.len() == 1 { "needs" } else { "need" };
+        let why = format!("{} {needs} {}, which this cluster does not support", names(scenarios), names(missing));
+        return skipped("not supported by this cluster", why);
     }
     let unreached: BTreeSet<&str> = planned.into_iter().filter(|name| run.outcome(name).is_none()).collect();
     if !unreached.is_empty() {
-        return NotJudged::Ended { scenarios: unreached };
+        return skipped("the run ended early", format!("the run ended before {}", names(unreached)));
     }
-    let skipped = ended.iter().find_map(|outcome| match &outcome.verdict {
-        Verdict::Skipped { reason } => Some(NotJudged::Skipped { scenario: &outcome.scenario, reason }),
-        _ => None,
-    });
-    skipped.unwrap_or_else(|| NotJudged::NothingFound { scenarios: scenarios_where(&|_| true) })
+    for ScenarioOutcome { scenario, verdict, .. } in &ended {
+        if let Verdict::Skipped { reason } = verdict {
+            return Status::Skipped(None)
+                .because(format!("{scenario} was skipped: {}", text::verdict::skipped(reason)));
+        }
+    }
+    skipped("nothing to check", format!("{} found nothing to check for it", names(scenarios_where(&|_| true))))
 }
 
 /// The capabilities that the cluster lacked for a scenario.

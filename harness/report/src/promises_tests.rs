@@ -1,8 +1,8 @@
 //! Tests of promise results.
 
 use super::*;
-use crate::model::tests::{finished, header, model, observations, skipped};
-use crate::text::promise::{by_result, headline, why, word};
+use crate::model::tests::{every_report, finished, header, judged, model, observations, skipped};
+use crate::text::promise::{by_result, headline};
 use gauntlet_findings::Finding;
 use gauntlet_recording::Observations;
 use gauntlet_recording::event::{Event, Promised, RunHeader};
@@ -20,13 +20,8 @@ fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -
 }
 
 fn word_and_reason(run: &RunModel) -> (&'static str, String) {
-    let promises = judge_all(run);
-    (word(&promises[0].result), why(&promises[0].result).unwrap_or_default())
-}
-
-fn with(outcome: Outcome) -> Vec<Event> {
-    let seen = observations(outcome);
-    vec![finished("a", seen.judge(), seen)]
+    let PromiseResult { status, why } = judge_all(run).remove(0).result;
+    (status.word(), why.unwrap_or_default())
 }
 
 fn lacking(capability: Capability) -> Verdict {
@@ -40,9 +35,9 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
     let nothing = Observations::default;
     let empty = vec![];
     for (run, expected) in [
-        (run(&["a"], same, with(Outcome::Passed)), ("passed", "")),
-        (run(&["a"], same, with(Outcome::Failed)), ("failed", "in a")),
-        (run(&["a"], same, with(Outcome::Inconclusive)), ("inconclusive", "in a")),
+        (run(&["a"], same, vec![judged("a", Outcome::Passed)]), ("passed", "")),
+        (run(&["a"], same, vec![judged("a", Outcome::Failed)]), ("failed", "in a")),
+        (run(&["a"], same, vec![judged("a", Outcome::Inconclusive)]), ("inconclusive", "in a")),
         (run(&["a"], same, vec![finished("a", Verdict::error("lost"), nothing())]), ("inconclusive", "in a")),
         (run(&["a"], same, vec![finished("a", skipped(), nothing())]), ("skipped", "a was skipped: nothing to test")),
         (
@@ -63,7 +58,7 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
 
 #[test]
 fn the_headline_counts_expected_failures() {
-    let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
+    let run = run(&["a"], |_| {}, vec![judged("a", Outcome::ExpectedFailure)]);
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
         "This run checked 1 of 1 promise of the contract; 1 of them failed as expected"
@@ -106,7 +101,6 @@ fn a_promise_of_which_something_was_skipped_has_passed_in_part() {
 #[test]
 fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
     let both = |promised: &mut Promised| promised.checked_by = ["a", "b"].map(str::to_owned).into();
-    let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
     let partly = ("passed", "not all checks ran: no result from b");
     for (of_b, expected) in [
@@ -115,9 +109,9 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
         (Some(finished("b", Verdict::error("lost"), nothing())), partly),
         (Some(finished("b", Verdict::Failed, nothing())), partly),
         (Some(finished("b", skipped(), nothing())), ("passed", "")),
-        (Some(finished("b#2", passed.judge(), passed)), ("passed", "")),
+        (Some(judged("b#2", Outcome::Passed)), ("passed", "")),
     ] {
-        let run = run(&["a", "b"], both, with(Outcome::Passed).into_iter().chain(of_b).collect());
+        let run = run(&["a", "b"], both, [judged("a", Outcome::Passed)].into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
         assert_eq!(
@@ -130,22 +124,15 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
 #[test]
 fn a_promise_of_an_absent_program_is_configured_or_failed() {
     let absent = |promised: &mut Promised| promised.absent_program = Some("shop/web".into());
-    let passed = run(&["a"], absent, with(Outcome::Passed));
-    let directory = std::path::Path::new("r");
+    let passed = run(&["a"], absent, vec![judged("a", Outcome::Passed)]);
     assert_eq!(
         word_and_reason(&passed),
         ("passed", "only the settings were checked, because shop/web did not run".to_owned())
     );
-    for report in [
-        crate::model::tests::words(&crate::table::render(&passed, directory, false)),
-        crate::table::details(&passed),
-        crate::markdown::render(&passed),
-        crate::html::render(&passed).unwrap(),
-        crate::junit::render(&passed, directory).unwrap(),
-    ] {
+    for report in every_report(&passed).chain([crate::table::details(&passed)]) {
         assert!(report.contains("only the settings"), "{report}");
     }
-    assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
+    assert_eq!(word_and_reason(&run(&["a"], absent, vec![judged("a", Outcome::Failed)])).0, "failed");
 }
 
 /// If the program that enforces a promise is not part of the deployment, Gauntlet cannot know whether the cluster runs
@@ -202,7 +189,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
         also("tokens", "guide, chapter 5, Tokens"),
     ];
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
-    let run = model(std::iter::once(started).chain(with(Outcome::Passed)));
+    let run = model([started, judged("a", Outcome::Passed)]);
     let promises = judge_all(&run);
     assert_eq!(headline(&promises).as_deref(), Some("This run checked 1 of the 3 promises of the contract"));
     let passed = format!("passed: {}", promises[0].promised.id);

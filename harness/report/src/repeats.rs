@@ -1,12 +1,12 @@
 //! Repeated scenarios: the pass rate with its confidence interval, and the individual repetitions if they differ.
 
+use crate::lists::grouped;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::metric;
-use gauntlet_findings::duration::HumanDuration;
+use crate::times::duration;
 use gauntlet_findings::words::number;
 use gauntlet_recording::{Check, Metric, Verdict};
-use std::time::Duration;
 
 /// All repetitions of one scenario.
 #[derive(Debug, Clone, PartialEq)]
@@ -72,15 +72,8 @@ pub fn wilson(passed: u32, total: u32) -> (f64, f64) {
 /// The scenarios that ran more than once, in the order of their first repetition. The shards of a search do not count
 /// as repetitions, since each injects different faults.
 pub fn from_run(run: &RunModel) -> Vec<Repeated> {
-    let mut by_name: Vec<(&str, Vec<&ScenarioOutcome>)> = Vec::new();
-    for outcome in run.outcomes.iter().filter(|outcome| outcome.observations.searched.is_none()) {
-        let name = outcome.scenario.split('#').next().unwrap_or_default();
-        match by_name.iter_mut().find(|(known, _)| *known == name) {
-            Some((_, repetitions)) => repetitions.push(outcome),
-            None => by_name.push((name, vec![outcome])),
-        }
-    }
-    by_name
+    let outcomes = run.outcomes.iter().filter(|outcome| outcome.observations.searched.is_none());
+    grouped(outcomes.map(|outcome| (outcome.scenario.split('#').next().unwrap_or_default(), outcome)))
         .into_iter()
         .filter(|(_, repetitions)| repetitions.len() > 1)
         .map(|(name, repetitions)| repeated(name, &repetitions))
@@ -88,12 +81,9 @@ pub fn from_run(run: &RunModel) -> Vec<Repeated> {
 }
 
 fn repeated(name: &str, outcomes: &[&ScenarioOutcome]) -> Repeated {
-    let mut metrics: Vec<&Metric> = Vec::new();
-    for metric in outcomes.iter().flat_map(|outcome| &outcome.metrics) {
-        if !metrics.iter().any(|known| is_same(known, metric)) {
-            metrics.push(metric);
-        }
-    }
+    let all =
+        outcomes.iter().flat_map(|outcome| &outcome.metrics).map(|metric| ((&metric.id, &metric.subject), metric));
+    let metrics: Vec<&Metric> = grouped(all).into_iter().map(|(_, measurements)| measurements[0]).collect();
     let count = |wanted: fn(&Verdict) -> bool| outcomes.iter().filter(|outcome| wanted(&outcome.verdict)).count();
     let to_u32 = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     Repeated {
@@ -128,16 +118,13 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
     };
     let found = match &outcome.verdict {
         Verdict::Passed(_) => vec![],
-        Verdict::Failed => {
-            let failed = outcome.observations.checks.iter().filter(|result| result.is_failed());
-            failed.map(|result| result.check.title()).collect()
-        }
+        Verdict::Failed => failed_checks(outcome).into_iter().map(Check::title).collect(),
         other => text::verdict::reasons(other, &outcome.observations),
     };
     Repetition {
         name: outcome.scenario.clone(),
         verdict: outcome.verdict.word(),
-        took: HumanDuration(Duration::from_millis(outcome.took_ms)).to_string(),
+        took: duration(outcome.took_ms),
         metrics: metrics.iter().map(measured).collect(),
         found,
     }
@@ -146,20 +133,18 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, model, observations};
+    use crate::model::tests::{finished, header, judged, model};
     use gauntlet_findings::Outcome;
     use gauntlet_recording::verdict::SkipReason;
 
     /// Three repetitions of which the second failed, and a scenario that ran once.
     pub(crate) fn repetitions() -> RunModel {
-        let passed = observations(Outcome::Passed);
-        let failed = observations(Outcome::Failed);
         let events = [
             header(&["a", "b", "a#2", "a#3"]),
-            finished("a", passed.judge(), passed.clone()),
-            finished("b", passed.judge(), passed.clone()),
-            finished("a#2", failed.judge(), failed),
-            finished("a#3", passed.judge(), passed),
+            judged("a", Outcome::Passed),
+            judged("b", Outcome::Passed),
+            judged("a#2", Outcome::Failed),
+            judged("a#3", Outcome::Passed),
         ];
         model(events)
     }

@@ -2,6 +2,7 @@
 
 use crate::model::RunModel;
 use gauntlet_recording::event::{Consumer, Record};
+use std::path::PathBuf;
 
 /// Produces one report.
 pub trait Reporter: Send {
@@ -13,6 +14,20 @@ pub trait Reporter: Send {
     /// # Errors
     /// The report could not be written.
     fn finish(&mut self, run: &RunModel) -> Result<(), String>;
+}
+
+/// A function is a report that needs only the finished run.
+impl<F: FnMut(&RunModel) -> Result<(), String> + Send> Reporter for F {
+    fn finish(&mut self, run: &RunModel) -> Result<(), String> {
+        self(run)
+    }
+}
+
+/// Writes a file when the run has finished.
+pub fn to_file(path: PathBuf, render: impl Fn(&RunModel) -> Result<String, String> + Send) -> impl Reporter {
+    move |run: &RunModel| -> Result<(), String> {
+        std::fs::write(&path, render(run)?).map_err(|error| format!("cannot write {}: {error}", path.display()))
+    }
 }
 
 /// All reports of a run.

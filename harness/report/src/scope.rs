@@ -1,8 +1,7 @@
 //! Describes what a run tested and the most important limitation of its verdict. Reports begin with both.
 
 use crate::model::RunModel;
-use crate::{coverage, promises};
-use chrono::DateTime;
+use crate::{coverage, promises, times};
 use gauntlet_findings::Outcome;
 use gauntlet_findings::words::plural;
 use gauntlet_recording::Verdict;
@@ -33,8 +32,7 @@ pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
 
 /// Formats a Unix time in milliseconds, as in `2026-03-01 02:17 UTC`.
 pub fn date(at_ms: u64) -> String {
-    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
-    at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M UTC").to_string())
+    times::utc(at_ms, "%Y-%m-%d %H:%M")
 }
 
 /// The number of scenarios that apply to the deployment and have a verdict.
@@ -72,34 +70,26 @@ pub fn main_limit(run: &RunModel) -> Option<String> {
 }
 
 fn not_run(run: &RunModel) -> Option<String> {
-    let not_run_sentence =
-        |count: usize, why: &str| (count > 0).then(|| format!("{} did not run: {why}", plural(count, "scenario")));
+    let sentence = |(count, why): (usize, &str)| format!("{} did not run: {why}", plural(count, "scenario"));
+    let skipped_as = |wanted: SkipReason| skipped(run, |reason| *reason == wanted);
     let shard = run.header.as_ref()?.part_of.as_ref().map(|whole| whole.shard);
-    let unsupported_count = skipped(run, lacks_capability) + unsupported(run).len();
-    run.interrupted
-        .then(|| "the run was interrupted".to_owned())
-        .or_else(|| not_run_sentence(run.unjudged().len(), "the run ended early"))
-        .or_else(|| {
-            not_run_sentence(
-                skipped(run, |reason| *reason == SkipReason::NotStarted),
-                "the deployment does not come up",
-            )
-        })
-        .or_else(|| {
-            not_run_sentence(
-                skipped(run, |reason| *reason == SkipReason::Stopped),
-                "the run stopped at the first scenario that did not pass",
-            )
-        })
-        .or_else(|| {
-            shard
-                .filter(|shard| shard.of > 1)
-                .map(|shard| format!("this is only shard {shard}; `gauntlet merge` combines the results of all shards"))
-        })
-        .or_else(|| {
-            (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
-        })
-        .or_else(|| not_run_sentence(unsupported_count, "this cluster does not support what they need"))
+    let never_reached = [
+        (run.unjudged().len(), "the run ended early"),
+        (skipped_as(SkipReason::NotStarted), "the deployment does not come up"),
+        (skipped_as(SkipReason::Stopped), "the run stopped at the first scenario that did not pass"),
+    ];
+    if run.interrupted {
+        Some("the run was interrupted".to_owned())
+    } else if let Some(scenarios) = never_reached.into_iter().find(|(count, _)| *count > 0) {
+        Some(sentence(scenarios))
+    } else if let Some(shard) = shard.filter(|shard| shard.of > 1) {
+        Some(format!("this is only shard {shard}; `gauntlet merge` combines the results of all shards"))
+    } else if !run.has_cluster() {
+        Some("no cluster was started, so none of the deployment's programs ran".to_owned())
+    } else {
+        let count = skipped(run, lacks_capability) + unsupported(run).len();
+        (count > 0).then(|| sentence((count, "this cluster does not support what they need")))
+    }
 }
 
 fn substituted(run: &RunModel) -> Option<String> {
@@ -119,11 +109,8 @@ fn substituted(run: &RunModel) -> Option<String> {
 }
 
 fn not_judged(run: &RunModel) -> Option<String> {
-    let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-    let expected_failures: BTreeSet<&str> = checks
-        .filter(|check| check.outcome == Outcome::ExpectedFailure)
-        .map(|check| check.check.promise.as_str())
-        .collect();
+    let expected_failures =
+        BTreeSet::from_iter(run.checks_with(Outcome::ExpectedFailure).map(|result| result.check.promise.as_str()));
     let promises = promises::judge_all(run);
     let unchecked_count = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let count_sentence =

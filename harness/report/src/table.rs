@@ -1,20 +1,20 @@
 //! The summary at the end of a run, as text for a terminal of 80 columns, and the details that `--verbose` adds.
 
+use crate::lists::grouped;
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text::metric::{is_negligible, with_limit};
 use crate::text::quote::without_repeats;
+use crate::times::duration;
 use crate::wrap::{self, WIDTH, prose};
 use crate::{conclusion, coverage, exposure, promises, text};
-use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::terminal::printable;
 use gauntlet_findings::words::{plural, shortened};
 use gauntlet_recording::Verdict;
 use gauntlet_recording::verdict::SkipReason;
 use std::fmt::Write as _;
 use std::path::Path;
-use std::time::Duration;
 
 /// How many of the longest stages and phases are shown.
 const MAX_TIME_ENTRIES: usize = 6;
@@ -95,7 +95,7 @@ fn scenarios(run: &RunModel, directory: &Path, colour: bool) -> String {
     for outcome in executed {
         let word = format!("{:verdict_width$}", outcome.verdict.word());
         let word = if colour { format!("\x1b[{}m{word}\x1b[0m", ansi_colour(&outcome.verdict)) } else { word };
-        let took = HumanDuration(Duration::from_millis(outcome.took_ms));
+        let took = duration(outcome.took_ms);
         let _ = writeln!(text, "  {:name_width$}  {word}  {took}", printable(&outcome.scenario));
         text.push_str(&reasons(run, outcome, directory));
         text.push_str(&next_steps(outcome, directory));
@@ -186,8 +186,8 @@ fn promises(run: &RunModel) -> String {
     for (section, promises) in by_section(&promises) {
         let _ = writeln!(text, "{}", printable(section));
         for promise in promises {
-            let why = text::promise::why(&promise.result).map_or(String::new(), |why| format!(": {why}"));
-            let word = text::promise::word(&promise.result);
+            let why = promise.result.why.as_ref().map_or(String::new(), |why| format!(": {why}"));
+            let word = promise.result.status.word();
             let promised = promise.promised;
             let line = format!("{word:16}  {} ({}){why}", promised.says, promised.id);
             text += &wrap::hanging(&printable(&line).replace('\n', " "), 2, 20);
@@ -198,7 +198,7 @@ fn promises(run: &RunModel) -> String {
 
 fn spent(what: &str, ms: u64) -> String {
     // Whole seconds are precise enough here.
-    format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
+    format!("{what} {}", duration(ms.div_ceil(1000).saturating_mul(1000)))
 }
 
 /// Truncates a reason to [`MAX_REASON_LINES`] lines. The end of a quoted log is kept, since it usually shows the cause.
@@ -216,17 +216,11 @@ fn skipped_scenarios(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
         matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })
     };
     let count = skipped.iter().filter(|outcome| does_not_apply(outcome)).count();
-    let mut reasons: Vec<(String, Vec<&str>)> = Vec::new();
-    for outcome in skipped {
-        let why = match does_not_apply(outcome) && count > 1 {
-            true => "they do not apply to this deployment; the HTML report says why".to_owned(),
-            false => outcome.reasons(run).join("; "),
-        };
-        match reasons.iter_mut().find(|(known, _)| *known == why) {
-            Some((_, scenarios)) => scenarios.push(&outcome.scenario),
-            None => reasons.push((why, vec![&outcome.scenario])),
-        }
-    }
+    let why = |outcome: &ScenarioOutcome| match does_not_apply(outcome) && count > 1 {
+        true => "they do not apply to this deployment; the HTML report says why".to_owned(),
+        false => outcome.reasons(run).join("; "),
+    };
+    let reasons = grouped(skipped.iter().map(|outcome| (why(outcome), outcome.scenario.as_str())));
     reasons.iter().map(|(why, scenarios)| note(&format!("skipped {}: {why}", scenarios.join(", ")), 2)).collect()
 }
 

@@ -112,6 +112,11 @@ pub fn moments(results: &[CheckResult]) -> impl Iterator<Item = (&CheckResult, &
     results.iter().filter(|result| result.is_failed()).filter_map(|result| Some((result, result.moment.as_ref()?)))
 }
 
+/// The milliseconds since `zero_ms`; negative before it.
+pub fn since(at_ms: u64, zero_ms: u64) -> i64 {
+    i64::try_from(at_ms).unwrap_or(i64::MAX) - i64::try_from(zero_ms).unwrap_or(0)
+}
+
 /// Formats the offset from `zero_ms` in seconds.
 pub fn offset(at_ms: u64, zero_ms: u64) -> String {
     let sign = if at_ms < zero_ms { '−' } else { '+' };

@@ -1,8 +1,11 @@
 //! Adds up the time that a run spent in each phase of its scenarios, and in each stage of the run, such as bringing up
-//! the cluster.
+//! the cluster. Also formats times for all reports.
 
+use chrono::DateTime;
+use gauntlet_findings::duration::HumanDuration;
 use gauntlet_recording::event::{Event, Phase, Record, Stage};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Every phase, in execution order.
 pub const PHASES: [Phase; 7] =
@@ -54,6 +57,17 @@ impl Times {
         all.sort_by_key(|(_, took)| std::cmp::Reverse(*took));
         all
     }
+}
+
+/// Formats milliseconds, as in `1m30s`.
+pub fn duration(ms: u64) -> String {
+    HumanDuration(Duration::from_millis(ms)).to_string()
+}
+
+/// Formats a Unix time in milliseconds by a `strftime` pattern, followed by ` UTC`.
+pub fn utc(at_ms: u64, pattern: &str) -> String {
+    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
+    at.map(|at| format!("{} UTC", at.format(pattern))).unwrap_or_default()
 }
 
 #[cfg(test)]

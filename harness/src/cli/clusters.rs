@@ -42,7 +42,7 @@ pub struct ClusterArgs {
 }
 
 /// Options for kind clusters.
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Args)]
 pub struct KindArgs {
     /// Your own kind configuration file, which also sets the number of nodes
     #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "FILE")]

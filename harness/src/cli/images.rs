@@ -16,7 +16,7 @@ const CACHE_VARIABLE: &str = "GAUNTLET_IMAGE_CACHE_MIB";
 
 const DOCKER_SETTINGS: &str = "/etc/docker/daemon.json";
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Args)]
 pub struct ImageArgs {
     /// Load images from a `docker save` archive
     ///

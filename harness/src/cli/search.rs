@@ -3,32 +3,35 @@
 
 use super::RunArgs;
 use super::clusters::span;
-use clap::Args;
+use clap::{Arg, Args};
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::HumanDuration;
 
-/// The ids of the options that only `run` has.
-const RUN_ONLY_OPTIONS: [&str; 14] = [
-    "allow_empty",
-    "exact",
-    "fail_fast",
-    "from",
-    "from_set",
-    "keep",
-    "list",
-    "only",
-    "parallel",
-    "repeat",
-    "reuse",
-    "schedule",
-    "skip",
-    "smoke",
+/// Whether an option is on the command line.
+type IsGiven = fn(&RunArgs) -> bool;
+
+/// The options that only `run` has, by their ids. `--schedule` implies `--only`, and so comes before it.
+const RUN_ONLY_OPTIONS: [(&str, IsGiven); 14] = [
+    ("allow_empty", |run| run.allow_empty),
+    ("exact", |run| run.exact),
+    ("fail_fast", |run| run.fail_fast),
+    ("from", |run| run.from.is_some()),
+    ("from_set", |run| !run.from_set.is_empty()),
+    ("keep", |run| run.keep.is_some()),
+    ("list", |run| run.list),
+    ("schedule", |run| run.schedule.is_some()),
+    ("only", |run| !run.only.is_empty()),
+    ("parallel", |run| run.parallel.is_some()),
+    ("repeat", |run| run.repeat.is_some()),
+    ("reuse", |run| run.reuse),
+    ("skip", |run| !run.skip.is_empty()),
+    ("smoke", |run| run.smoke),
 ];
 
 #[derive(Debug, Args)]
 #[command(
     after_help = SEARCH_EXAMPLES,
-    mut_args = |option| if RUN_ONLY_OPTIONS.contains(&option.get_id().as_str()) { option.hide(true) } else { option },
+    mut_args = hide_if_run_only,
     mut_arg("shard", |option| option.help(SHARD).long_help(SHARD))
 )]
 pub struct SearchArgs {
@@ -47,6 +50,10 @@ pub struct SearchArgs {
     pub run: RunArgs,
 }
 
+fn hide_if_run_only(option: Arg) -> Arg {
+    if RUN_ONLY_OPTIONS.iter().any(|(id, _)| option.get_id().as_str() == *id) { option.hide(true) } else { option }
+}
+
 impl SearchArgs {
     /// Rejects the options that only `gauntlet run` has.
     ///
@@ -54,24 +61,9 @@ impl SearchArgs {
     /// Such an option is set, or several versions of Kubernetes are named.
     pub fn check(&self) -> Result<(), Error> {
         let run = &self.run;
-        let run_only_options = [
-            ("--allow-empty", run.allow_empty),
-            ("--exact", run.exact),
-            ("--fail-fast", run.fail_fast),
-            ("--from", run.from.is_some()),
-            ("--keep", run.keep.is_some()),
-            ("--list", run.list),
-            ("--schedule", run.schedule.is_some()),
-            ("--only", !run.only.is_empty()),
-            ("--parallel", run.parallel.is_some()),
-            ("--repeat", run.repeat.is_some()),
-            ("--reuse", run.reuse),
-            ("--skip", !run.skip.is_empty()),
-            ("--smoke", run.smoke),
-        ];
-        if let Some((option, _)) = run_only_options.into_iter().find(|(_, is_given)| *is_given) {
+        if let Some((id, _)) = RUN_ONLY_OPTIONS.iter().find(|(_, is_given)| is_given(run)) {
             let hint = "it is one of `gauntlet run`, which replays a finding with --schedule FILE";
-            return Err(Error::input(format!("a search has no option `{option}`")).hint(hint));
+            return Err(Error::input(format!("a search has no option `--{}`", id.replace('_', "-"))).hint(hint));
         }
         if run.kind.versions()?.len() > 1 {
             return Err(Error::input("a search uses one version of Kubernetes").hint("start one for each version"));

@@ -1,7 +1,7 @@
 //! `gauntlet clean`: cleans up after runs that were killed. Heals the faults that are still active, and then removes
 //! the runs' clusters. On an existing cluster, removes only the objects that the runs created.
 
-use super::providers::{self, Details};
+use super::providers;
 use crate::cli::CleanArgs;
 use crate::console::{self, print_line};
 use gauntlet_findings::{Error, ExitCode};
@@ -10,9 +10,7 @@ use gauntlet_provider_embedded::Embedded;
 /// # Errors
 /// The cluster cannot be reached, or the user did not confirm. Cleanup failures are printed and set the exit code.
 pub async fn clean(CleanArgs { cluster: arguments, images }: &CleanArgs) -> Result<ExitCode, Error> {
-    // A dead run may have left node faults on an existing cluster, so allow the access that healing them needs.
-    let details = Details { node_faults: arguments.context.is_some(), ..Details::default() };
-    let mut cleaned = providers::choose(arguments, &details)?.clean(arguments.yes).await?;
+    let mut cleaned = providers::choose(arguments, None)?.clean(arguments.yes).await?;
     if *images {
         let (bytes_removed, bytes_in_use) = Embedded::default().clean_images()?;
         cleaned

@@ -1,6 +1,6 @@
 //! `gauntlet cluster up|down|list`: manages standalone embedded clusters and retained kind clusters.
 
-use super::providers::{self, Details};
+use super::providers;
 use crate::cli::ClusterCommand;
 use crate::console::{print_json, print_line};
 use crate::interrupt;
@@ -35,7 +35,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
             up(&provider, wanted).await
         }
         ClusterCommand::Down { name, forget } => {
-            let kind = providers::kind(&Details::default())?;
+            let kind = providers::kind()?;
             if kind.ids()?.contains(&name) {
                 kind.discard(&name).await?;
             } else if provider.ids()?.contains(&name) {
@@ -50,7 +50,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
             Ok(ExitCode::Passed)
         }
         ClusterCommand::List(_) => {
-            let rows = list(&provider, providers::kind(&Details::default())?.ids()?)?;
+            let rows = list(&provider, providers::kind()?.ids()?)?;
             rows.iter().map(Row::line).for_each(print_line);
             if rows.is_empty() {
                 print_line("no clusters");

@@ -1,7 +1,7 @@
 //! `gauntlet doctor`: starts an embedded cluster as a test of this machine, and reports what works and how to fix the
 //! rest.
 
-use super::providers::{self, Details};
+use super::providers;
 use super::run_id;
 use crate::cli::DoctorArgs;
 use crate::console::{print_json, print_line};
@@ -28,7 +28,7 @@ pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
         Ok(renderer) => log.step("ok", "renderer", renderer),
         Err(why) => log.step("note", "renderer", format!("{why}: a run fetches one if it needs it")),
     }
-    match providers::kind(&Details::default())?.check().await {
+    match providers::kind()?.check().await {
         Ok(()) => log.step("ok", "kind", "kind and Docker answer; no cluster was tried"),
         Err(error) => log.step("note", "kind", error),
     }

@@ -1,7 +1,7 @@
 //! `gauntlet run`: validates the input before anything is started, then hands over to the engine.
 
 use super::plan::{RunPlan, list};
-use super::providers::{self, CommandLineProvider, Details, PreparedRun};
+use super::providers::{self, CommandLineProvider, PreparedRun};
 use super::rerun::{rerun_command, search_options, unsharded_command};
 use super::schedule;
 use crate::cli::{ChartArgs, KeepClusters, RunArgs};
@@ -16,6 +16,7 @@ use gauntlet_findings::{Error, ExitCode};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_recording::shard::Whole;
 use gauntlet_recording::{Redactor, Seed};
+use gauntlet_report::reporter::to_file;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
 use gauntlet_report::{Reporter, Reporters, RunModel, html, json, junit, markdown};
@@ -50,20 +51,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         print_json(|| serde_json::json!({"scenarios": names}));
         return Ok(ExitCode::Passed);
     }
-    let details = Details {
-        agent_image: arguments.agent_image.as_deref(),
-        node_faults: arguments.allow_node_faults,
-        kind: Some(&arguments.kind),
-        host_access: arguments.allow_host_access,
-        ideal: arguments.ideal,
-        dns_ttl: arguments.dns_ttl,
-        nodes: arguments.nodes,
-        images: Some(&arguments.images),
-        stubs: arguments.stubs,
-        reuse: arguments.reuse,
-        no_install: arguments.no_install,
-    };
-    let provider = providers::choose(&arguments.cluster, &details)?;
+    let provider = providers::choose(&arguments.cluster, Some(&arguments))?;
     let running_version = provider.running_version().await;
     if let Ok(Some(version)) = &running_version {
         arguments.chart.kube_version = Some(version.clone());
@@ -173,32 +161,27 @@ fn reporters(
     let streams_events = arguments.events.is_some();
     let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
     let terminal = Terminal::new(style, directory.path().to_owned(), streams_events || console::is_json());
+    let junit_file = |file: PathBuf| -> Box<dyn Reporter> {
+        let path = directory.path().to_owned();
+        Box::new(to_file(file, move |run| junit::render(run, &path)))
+    };
+    let path = directory.path().to_owned();
+    let json_result = move |run: &RunModel| -> Result<(), String> {
+        print_json(|| json::run(run, &path));
+        Ok(())
+    };
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
-        Box::new(junit::Writer::new(directory.junit(), directory.path().to_owned())),
-        Box::new(html::Writer::new(directory.html_report())),
+        junit_file(directory.junit()),
+        Box::new(to_file(directory.html_report(), html::render)),
         Box::new(terminal),
-        Box::new(JsonResult { directory: directory.path().to_owned() }),
+        Box::new(json_result),
     ];
-    if let Some(file) = &arguments.junit.file {
-        reporters.push(Box::new(junit::Writer::new(file.clone(), directory.path().to_owned())));
-    }
+    reporters.extend(arguments.junit.file.clone().map(junit_file));
     reporters.extend(summary.map(|writer| Box::new(writer) as Box<dyn Reporter>));
     if streams_events {
         reporters.push(Box::new(Stream::new(std::io::stdout())));
     }
     reporters
-}
-
-/// Prints the document of `--output json` when the run has finished.
-struct JsonResult {
-    directory: PathBuf,
-}
-
-impl Reporter for JsonResult {
-    fn finish(&mut self, run: &RunModel) -> Result<(), String> {
-        print_json(|| json::run(run, &self.directory));
-        Ok(())
-    }
 }
 
 fn keep(arguments: &RunArgs) -> Keep {

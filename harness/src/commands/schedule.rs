@@ -38,16 +38,9 @@ pub fn schedule(
     // default to one cluster at a time.
     let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
-    let names_where = |predicate: fn(gauntlet_recording::Info) -> bool| {
-        planned
-            .iter()
-            .map(|planned| planned.scenario.info())
-            .filter(|info| predicate(*info))
-            .map(|info| info.name.to_owned())
-            .collect()
-    };
+    let smoke_tests = planned.iter().map(|planned| planned.scenario.info()).filter(|info| info.is_smoke_test);
     let failed = if planned.len() > 1 { failed_last_time(&arguments.report, system) } else { BTreeSet::new() };
-    let first = vec![failed, names_where(|info| info.is_smoke_test)];
+    let first = vec![failed, smoke_tests.map(|info| info.name.to_owned()).collect()];
     Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
 }
 

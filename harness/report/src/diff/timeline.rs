@@ -2,7 +2,7 @@
 //! is setup.
 
 use super::names::stable_name;
-use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset};
+use crate::timeline::{FaultWindow, ScenarioTimeline, moments, offset, since};
 use gauntlet_histories::history::OperationGroup;
 use gauntlet_recording::CheckResult;
 use gauntlet_recording::check::pairs as pair_results;
@@ -125,9 +125,7 @@ impl Pair {
 
 /// Pairs the nth occurrence of each event in one run with the nth in the other.
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
-    let none = vec![];
-    let nth_moment =
-        |moments: &Moments, event: &ComparableEvent, n: usize| moments.get(event).unwrap_or(&none).get(n).copied();
+    let nth_moment = |moments: &Moments, event: &ComparableEvent, n: usize| moments.get(event)?.get(n).copied();
     let all: BTreeSet<&ComparableEvent> = before.keys().chain(after.keys()).collect();
     let mut pairs: Vec<Pair> = Vec::new();
     for event in all {
@@ -138,7 +136,6 @@ fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
             after: nth_moment(after, event, n),
         }));
     }
-    pairs.sort_by_key(|pair| pair.before.or(pair.after));
     pairs
 }
 
@@ -230,10 +227,6 @@ fn longest(timeline: &ScenarioTimeline) -> BTreeMap<String, Unavailability> {
         }
     }
     longest
-}
-
-fn since(at_ms: u64, zero_ms: u64) -> i64 {
-    i64::try_from(at_ms).unwrap_or(i64::MAX) - i64::try_from(zero_ms).unwrap_or(0)
 }
 
 fn offset_of(ms: i64) -> String {

@@ -7,15 +7,12 @@ use askama::Template;
 #[template(path = "history.html")]
 struct Page<'a> {
     histories: &'a [History],
-    style: &'static str,
 }
 
 /// # Errors
 /// The template failed to render.
 pub fn render(histories: &[History]) -> Result<String, String> {
-    Page { histories, style: crate::html::STYLE }
-        .render()
-        .map_err(|error| format!("cannot write the HTML report: {error}"))
+    crate::html::render_page(&Page { histories })
 }
 
 /// The points of an SVG polyline that shows the trend. The chart is 120 wide and 20 high, with the value zero at the

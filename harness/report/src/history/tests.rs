@@ -1,7 +1,7 @@
 //! Tests of run histories, built from runs with given verdicts and inputs.
 
 use super::*;
-use crate::model::tests::{finished, header, observations};
+use crate::model::tests::{header, judged};
 use gauntlet_findings::Outcome;
 use gauntlet_recording::contents::{Commit, Contents};
 use gauntlet_recording::{Event, Record, RunId};
@@ -19,11 +19,10 @@ fn recorded(nights: &[(Outcome, &str)]) -> Vec<Recorded> {
         (header.run, header.commit) =
             (RunId::new(0, number), Some(Commit { id: format!("c-{digest}"), is_modified: false }));
         let objects = [("Deployment shop/web".to_owned(), (*digest).to_owned())].into();
-        let seen = observations(*outcome);
         let events = [
             Event::RunStarted(header),
             Event::Contents(Contents { objects, ..Contents::default() }),
-            finished("a", seen.judge(), seen),
+            judged("a", *outcome),
         ];
         (RunModel::from_records(&events.map(|event| Record::new(u64::from(number), event))), None)
     };

@@ -10,20 +10,15 @@ const CONTRACT: &str = "system/system.yaml";
 
 /// A promise with its source in the document.
 pub struct Passage {
-    pub id: String,
+    pub promised: Promised,
     pub anchor: String,
-    /// The promise's text; empty if the run did not record it.
-    pub says: String,
-    /// The document reference as text.
-    pub reference: String,
     /// The document reference as a URL.
     pub address: Option<String>,
-    pub unconfirmed: bool,
 }
 
 /// A link to a promise's passage.
 pub struct Citation {
-    text: String,
+    pub text: String,
     pub anchor: String,
 }
 
@@ -32,10 +27,6 @@ impl Citation {
         let reference = run.reference(promise);
         let text = if reference.is_empty() { promise } else { reference };
         Self { text: text.to_owned(), anchor: anchor(promise) }
-    }
-
-    pub fn text(&self) -> &str {
-        &self.text
     }
 }
 
@@ -46,10 +37,10 @@ pub fn passages(run: &RunModel) -> Vec<Passage> {
     let document = header.and_then(|header| header.document.as_deref()).filter(|url| is_web_url(url));
     let promised = header.iter().flat_map(|header| &header.promises).map(|promised| passage(promised, document));
     let mut passages: Vec<Passage> = promised.collect();
-    for result in run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks) {
+    for result in run.checks() {
         let id = &result.check.promise;
-        if !passages.iter().any(|passage| passage.id == *id) {
-            passages.push(unknown(id, document));
+        if !passages.iter().any(|passage| passage.promised.id == *id) {
+            passages.push(passage(&Promised { id: id.clone(), ..Promised::default() }, document));
         }
     }
     passages
@@ -62,27 +53,12 @@ pub fn contract<'a>(mut saved: impl Iterator<Item = &'a str>) -> Option<&'static
 
 fn passage(promised: &Promised, document: Option<&str>) -> Passage {
     Passage {
-        id: promised.id.clone(),
+        promised: promised.clone(),
         anchor: anchor(&promised.id),
-        says: promised.says.clone(),
-        reference: promised.reference.clone(),
         address: match promised.at.as_deref().filter(|at| is_web_url(at)) {
             Some(own_url) => Some(own_url.to_owned()),
             None => document.map(|url| address(url, promised.at.as_deref())),
         },
-        unconfirmed: promised.unconfirmed,
-    }
-}
-
-/// The passage for an id that a check names, but that the run's header does not list.
-fn unknown(id: &str, document: Option<&str>) -> Passage {
-    Passage {
-        id: id.to_owned(),
-        anchor: anchor(id),
-        says: String::new(),
-        reference: String::new(),
-        address: document.map(str::to_owned),
-        unconfirmed: false,
     }
 }
 

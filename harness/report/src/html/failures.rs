@@ -2,7 +2,7 @@
 
 use super::anchors::anchor;
 use super::document::Citation;
-use super::scenario::FileView;
+use super::scenario::link;
 use crate::failed_promise::{self, FailedPromise};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::summary;
@@ -72,10 +72,7 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         sentence: format!("{} was inconclusive", outcome.scenario),
         detail: [outcome.of_search(), reasons(&outcome.verdict, &outcome.observations)].concat().join("\n"),
         also: outcome.unconfirmed().iter().map(|line| truncate_summary(line)).collect(),
-        tried: run
-            .timeline(&outcome.scenario)
-            .map(|timeline| sentence(&timeline.summary))
-            .filter(|says| !says.is_empty()),
+        tried: tried(run, outcome),
         anchor: Some(anchor(&outcome.scenario)),
         ..Failure::default()
     });
@@ -87,6 +84,11 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         ..Failure::default()
     });
     failed.chain(errors).chain(inconclusive).chain(unjudged).collect()
+}
+
+/// What the scenario did.
+fn tried(run: &RunModel, outcome: &ScenarioOutcome) -> Option<String> {
+    run.timeline(&outcome.scenario).map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty())
 }
 
 /// The run's warnings, each as a sentence.
@@ -104,7 +106,7 @@ fn explained(run: &RunModel, failed: &FailedPromise<'_>) -> Explained {
             false => "a container",
         };
         let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
-        LogEnd { title: format!("Log of {log_owner}: {name}"), link: FileView::new(file).link, text }
+        LogEnd { title: format!("Log of {log_owner}: {name}"), link: link(file), text }
     };
     let logs = failed.logs().into_iter().filter_map(|path| run.file(path)).map(log_end).collect();
     Explained {
@@ -124,7 +126,7 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         // If the result has no summary, the headline is the promise's text, so do not repeat that text.
         says: failed.says.filter(|_| summary(failed.lead).is_some()).map(str::to_owned),
         cited: Some(Citation::new(run, &failed.lead.check.promise)),
-        tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
+        tried: tried(run, outcome),
         anchor: Some(anchor(&outcome.scenario)),
         // Show no time for lost writes: a history does not reveal when a write was lost.
         when: failed

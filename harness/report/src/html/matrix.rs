@@ -1,6 +1,7 @@
 //! The view of a network matrix. It first lists and explains the *differences*: the cells whose result was not the
 //! expected one. The full grid follows, with a row for each source and a column for each port of each destination.
 
+use crate::lists::{distinct, grouped};
 use gauntlet_findings::Outcome;
 use gauntlet_model::contract::network::Expected;
 use gauntlet_recording::matrix::sentences::{finding, policies, port, seen, tally};
@@ -100,22 +101,9 @@ impl MatrixView {
 /// The grid's rows (sources) and columns, in order of first appearance in the cells. The ports of one destination are
 /// kept together.
 fn axes(matrix: &Matrix) -> (Vec<&str>, Vec<Column<'_>>) {
-    let mut sources: Vec<&str> = Vec::new();
-    let mut destinations: Vec<(&str, Vec<String>)> = Vec::new();
-    for cell in &matrix.cells {
-        if !sources.contains(&cell.from.as_str()) {
-            sources.push(&cell.from);
-        }
-        let at = destinations.iter().position(|(to, _)| *to == cell.to).unwrap_or_else(|| {
-            destinations.push((&cell.to, vec![]));
-            destinations.len() - 1
-        });
-        let port = port(cell);
-        if !destinations[at].1.contains(&port) {
-            destinations[at].1.push(port);
-        }
-    }
-    let columns = destinations.into_iter().flat_map(|(to, ports)| ports.into_iter().map(move |port| (to, port)));
+    let sources = distinct(matrix.cells.iter().map(|cell| cell.from.as_str()));
+    let destinations = grouped(matrix.cells.iter().map(|cell| (cell.to.as_str(), port(cell))));
+    let columns = destinations.into_iter().flat_map(|(to, ports)| distinct(ports.into_iter().map(|port| (to, port))));
     (sources, columns.collect())
 }
 
@@ -130,11 +118,7 @@ fn cell_grid<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -
         columns.iter().enumerate().map(|(column, (to, port))| ((*to, port.as_str()), column)).collect();
     let mut grid = vec![vec![None; columns.len()]; sources.len()];
     for cell in &matrix.cells {
-        if let Some(row) = rows.get(cell.from.as_str())
-            && let Some(column) = places.get(&(cell.to.as_str(), port(cell).as_str()))
-        {
-            grid[*row][*column] = Some(cell);
-        }
+        grid[rows[cell.from.as_str()]][places[&(cell.to.as_str(), port(cell).as_str())]] = Some(cell);
     }
     grid
 }

@@ -24,36 +24,20 @@ mod view;
 pub(crate) use assets::STYLE;
 
 use crate::model::RunModel;
-use crate::reporter::Reporter;
-use askama::Template as _;
+use askama::Template;
 use gauntlet_findings::terminal::without_controls;
-use std::path::PathBuf;
-
-/// Writes `index.html` when the run has finished.
-pub struct Writer {
-    path: PathBuf,
-}
-
-impl Writer {
-    pub fn new(path: PathBuf) -> Self {
-        Self { path }
-    }
-}
-
-impl Reporter for Writer {
-    fn finish(&mut self, run: &RunModel) -> Result<(), String> {
-        let text = render(run)?;
-        std::fs::write(&self.path, text).map_err(|error| format!("cannot write {}: {error}", self.path.display()))
-    }
-}
 
 /// Renders the HTML.
 ///
 /// # Errors
 /// The template failed to render.
 pub fn render(run: &RunModel) -> Result<String, String> {
-    let page = view::HtmlReport::new(run).render().map_err(|error| format!("cannot write the HTML report: {error}"))?;
-    Ok(without_controls(&page))
+    Ok(without_controls(&render_page(&view::HtmlReport::new(run))?))
+}
+
+/// Renders any page of Gauntlet.
+pub(crate) fn render_page(template: &impl Template) -> Result<String, String> {
+    template.render().map_err(|error| format!("cannot write the HTML report: {error}"))
 }
 
 /// Serializes `data` as JSON that is safe inside a `<script>` element.

@@ -1,8 +1,9 @@
 //! The timeline of the whole run: one bar for each scenario, with its faults and failures.
 
-use super::scenario::{Scenario, duration};
+use super::scenario::Scenario;
 use crate::model::RunModel;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
+use crate::times::duration;
 use gauntlet_findings::words::plural;
 
 /// The possible distances between two labels on the time axis, in seconds. A very long run uses a multiple of the
@@ -21,7 +22,6 @@ pub struct Overview {
 
 pub struct Row {
     pub name: String,
-    pub anchor: String,
     pub word: &'static str,
     pub bar: Mark,
     pub faults: Vec<Mark>,
@@ -59,7 +59,6 @@ fn row(run: &RunModel, scenario: &Scenario, timeline: &ScenarioTimeline, axis: &
     let took = duration(end_ms.saturating_sub(timeline.from_ms));
     Row {
         name: scenario.name.clone(),
-        anchor: scenario.anchor.clone(),
         word: scenario.word,
         bar: axis.period(timeline.from_ms, end_ms, format!("{}, took {took}", scenario.word)),
         faults: timeline.faults.iter().map(fault).collect(),

@@ -2,10 +2,10 @@
 
 use super::anchors::anchor;
 use super::document::Citation;
+use crate::lists::distinct;
 use crate::model::RunModel;
-use crate::promise_result::PromiseResult;
+use crate::promise_result::{PromiseResult, Status};
 use crate::promises::{self, by_section};
-use crate::text;
 use gauntlet_findings::Outcome;
 use gauntlet_findings::words::plural;
 use gauntlet_recording::CheckResult;
@@ -70,21 +70,16 @@ pub fn sections(run: &RunModel) -> Vec<Section> {
         promises: promises.iter().map(|promise| row(run, &promise.promised.id, &promise.result)).collect(),
     });
     let mut sections: Vec<Section> = contract_sections.collect();
-    let mut built_in_rows: Vec<PromiseRow> = Vec::new();
-    for result in run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks) {
-        let id = &result.check.promise;
-        let has_row = |rows: &[PromiseRow]| rows.iter().any(|row| row.id == *id);
-        if !has_row(&built_in_rows) && !sections.iter().any(|section| has_row(&section.promises)) {
-            built_in_rows.push(row(run, id, &promises::result(run, id)));
-        }
-    }
+    let mut built_in_ids = distinct(run.checks().map(|result| &result.check.promise));
+    built_in_ids.retain(|id| promises.iter().all(|promise| promise.promised.id != **id));
+    let built_in_rows = Vec::from_iter(built_in_ids.into_iter().map(|id| row(run, id, &promises::result(run, id))));
     if !built_in_rows.is_empty() {
         sections.push(Section { name: "Expected of every deployment".to_owned(), promises: built_in_rows });
     }
     sections
 }
 
-fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
+fn row(run: &RunModel, id: &str, result: &PromiseResult) -> PromiseRow {
     let mut scenarios: Vec<Link> = Vec::new();
     let mut checks: Vec<&CheckResult> = Vec::new();
     for outcome in &run.outcomes {
@@ -101,9 +96,9 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
         id: id.to_owned(),
         says: run.promise(id).map_or(String::new(), |promised| promised.says.clone()),
         cited: Citation::new(run, id),
-        word: text::promise::word(result),
+        word: result.status.word(),
         // For a failed promise, the links already name the scenarios.
-        why: text::promise::why(result).filter(|_| !matches!(result, PromiseResult::Failed { .. })),
+        why: result.why.clone().filter(|_| result.status != Status::Failed),
         count: count(&checks),
         scenarios,
     }

@@ -1,6 +1,5 @@
 //! The view model of one scenario.
 
-use super::anchors::anchor;
 use super::document::Citation;
 use super::matrix::MatrixView;
 use super::skipped::has_section;
@@ -9,17 +8,15 @@ use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
 use crate::text::verdict::{claimed, control, reasons};
 use crate::timeline::{ScenarioTimeline, moments, offset};
-use chrono::DateTime;
+use crate::times::{duration, utc};
 use gauntlet_checks::findings::HistoryChecked;
 use gauntlet_findings::Outcome;
-use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::words::sentence;
 use gauntlet_histories::history::OperationGroup;
 use gauntlet_recording::check::Moment;
 use gauntlet_recording::timeline::DiagnosticsFile;
 use gauntlet_recording::verdict::{Claim, FaultRecord};
 use gauntlet_recording::{CheckResult, Metric, Observations, Verdict};
-use std::time::Duration;
 
 /// If a run has more scenarios than this, only the failed and inconclusive ones are expanded when the page opens.
 const MAX_EXPANDED_SCENARIOS: usize = 3;
@@ -27,7 +24,6 @@ const MAX_EXPANDED_SCENARIOS: usize = 3;
 pub struct Scenario {
     pub is_folded: bool,
     pub name: String,
-    pub anchor: String,
     pub word: &'static str,
     pub summary: String,
     pub took: String,
@@ -45,7 +41,7 @@ pub struct Scenario {
     pub totals: Vec<(String, String, u64, u64, u64)>,
     pub moments: Vec<MomentView>,
     pub matrices: Vec<MatrixView>,
-    pub files: Vec<FileView>,
+    pub files: Vec<DiagnosticsFile>,
     /// How much of `files` the report's text search covers.
     pub searched: SearchCoverage,
     pub notes: Vec<(String, String)>,
@@ -132,16 +128,6 @@ pub struct OperationRow {
     pub after: bool,
 }
 
-pub struct FileView {
-    pub path: String,
-    /// The path as a link.
-    pub link: String,
-    pub size: String,
-    pub bytes: u64,
-    pub excerpt: String,
-    pub truncated: bool,
-}
-
 /// How much of the diagnostics files is embedded in the HTML report and therefore searchable.
 pub struct SearchCoverage {
     /// `1.2 MiB of 5.6 MiB`.
@@ -178,11 +164,9 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         None => vec!["the run ended before this scenario finished".to_owned()],
     };
     let reasons = [outcome.map(ScenarioOutcome::of_search).unwrap_or_default(), reasons].concat();
-    let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::new).collect();
     Scenario {
         name: name.to_owned(),
         is_folded: false,
-        anchor: anchor(name),
         word: verdict.map_or("inconclusive", Verdict::word),
         summary: sentence(&timeline.summary),
         took: outcome.map_or(String::new(), |outcome| duration(outcome.took_ms)),
@@ -199,9 +183,9 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
             .map(|(result, at)| moment(timeline, result, at))
             .collect(),
         matrices: timeline.matrices.iter().map(MatrixView::new).collect(),
-        searched: SearchCoverage::from_files(&files),
-        files,
-        notes: timed(timeline, &timeline.notes),
+        searched: SearchCoverage::from_files(&timeline.diagnostics),
+        files: timeline.diagnostics.clone(),
+        notes: timeline.notes.iter().map(|(at, text)| (offset(*at, timeline.zero_ms()), text.clone())).collect(),
         events: timeline
             .events
             .iter()
@@ -225,16 +209,7 @@ fn charts(run: &RunModel, timeline: &ScenarioTimeline, results: &[CheckResult]) 
     if timeline.phases.is_empty() {
         return String::new();
     }
-    Timeline::new(timeline, results, run.last_ms).to_json()
-}
-
-fn timed(timeline: &ScenarioTimeline, texts: &[(u64, String)]) -> Vec<(String, String)> {
-    texts.iter().map(|(at, text)| (offset(*at, timeline.zero_ms()), text.clone())).collect()
-}
-
-fn clock(at_ms: u64) -> String {
-    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
-    at.map_or(String::new(), |at| at.format("%H:%M:%S%.3f UTC").to_string())
+    super::embedded(&Timeline::new(timeline, results, run.last_ms))
 }
 
 fn metric(metric: &Metric) -> MetricView {
@@ -318,7 +293,7 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
     MomentView {
         check: result.check.title(),
         at: offset(moment.at_ms, zero_ms),
-        clock: clock(moment.at_ms),
+        clock: utc(moment.at_ms, "%H:%M:%S%.3f"),
         what: text::check::moment(result),
         client: moment.client.clone().unwrap_or_default(),
         group: moment.group.as_ref().map_or(String::new(), OperationGroup::title),
@@ -329,32 +304,19 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
     }
 }
 
-impl FileView {
-    pub fn new(file: &DiagnosticsFile) -> Self {
-        let is_url_safe = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
-        let escaped = |c: char| {
-            if is_url_safe(c) {
-                return c.to_string();
-            }
-            c.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect()
-        };
-        Self {
-            path: file.path.clone(),
-            link: file.path.chars().map(escaped).collect(),
-            size: size(file.bytes),
-            bytes: file.bytes,
-            excerpt: file.excerpt.clone(),
-            truncated: file.truncated,
-        }
-    }
+/// The file's path as a link.
+pub fn link(file: &DiagnosticsFile) -> String {
+    let is_url_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-".contains(&byte);
+    let escaped = |byte| if is_url_safe(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+    file.path.bytes().map(escaped).collect()
 }
 
 impl SearchCoverage {
-    pub fn from_files(files: &[FileView]) -> Self {
-        let shown = |file: &FileView| file.excerpt.len() as u64;
-        let part = |file: &FileView| {
+    pub fn from_files(files: &[DiagnosticsFile]) -> Self {
+        let shown = |file: &DiagnosticsFile| file.excerpt.len() as u64;
+        let part = |file: &DiagnosticsFile| {
             let name = file.path.rsplit('/').next().unwrap_or_default().to_owned();
-            (share(shown(file), file.bytes), name, file.link.clone())
+            (share(shown(file), file.bytes), name, link(file))
         };
         Self {
             share: share(files.iter().map(shown).sum(), files.iter().map(|file| file.bytes).sum()),
@@ -371,7 +333,7 @@ fn share(part: u64, whole: u64) -> String {
     format!("{part} of {}", size(whole))
 }
 
-fn size(bytes: u64) -> String {
+pub fn size(bytes: u64) -> String {
     let (number, unit) = scaled(bytes);
     format!("{number} {unit}")
 }
@@ -383,10 +345,6 @@ fn scaled(bytes: u64) -> (String, &'static str) {
         1024..1_048_576 => (format!("{:.1}", bytes as f64 / 1024.0), "KiB"),
         _ => (format!("{:.1}", bytes as f64 / 1_048_576.0), "MiB"),
     }
-}
-
-pub fn duration(ms: u64) -> String {
-    HumanDuration(Duration::from_millis(ms)).to_string()
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Tests of the HTML report: content, order and escaping.
 
 use super::*;
-use crate::model::tests::{finished, header, observations, skipped, unconfirmed_events};
+use crate::model::tests::{finished, header, judged, observations, skipped, unconfirmed_events};
 use gauntlet_findings::finding::{AsExpected, TimedOut};
 use gauntlet_findings::{ExitCode, Finding, Outcome};
 use gauntlet_recording::event::{Event, Phase, Record, Stage};
@@ -77,11 +77,9 @@ fn failed_scenarios_precede_the_tables_and_passed_scenarios_follow_them() {
 
 #[test]
 fn the_headline_states_the_runs_result() {
-    let passed = observations(Outcome::Passed);
-    let failed = observations(Outcome::Failed);
     for (events, expected) in [
-        (vec![header(&["a"]), finished("a", failed.judge(), failed)], "1 of 1 scenario failed."),
-        (vec![header(&["a"]), finished("a", passed.judge(), passed)], "1 scenario passed: 1 check."),
+        (vec![header(&["a"]), judged("a", Outcome::Failed)], "1 of 1 scenario failed."),
+        (vec![header(&["a"]), judged("a", Outcome::Passed)], "1 scenario passed: 1 check."),
         (vec![header(&["a"]), error()], "Gauntlet could not bring up the cluster. 1 scenario was inconclusive."),
         (
             vec![header(&["a"]), finished("a", Verdict::error("lost"), Observations::default())],
@@ -122,13 +120,12 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
 
 #[test]
 fn skipped_scenarios_share_a_table_behind_those_that_ran() {
-    let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
     let stopped = Verdict::Skipped { reason: SkipReason::Stopped };
     let page = page(vec![
         header(&["a", "b", "c", "d"]),
         finished("a", skipped(), nothing()),
-        finished("b", passed.judge(), passed),
+        judged("b", Outcome::Passed),
         finished("c", stopped, nothing()),
         finished("d", skipped(), nothing()),
     ]);
@@ -181,8 +178,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
 
 #[test]
 fn the_first_screen_says_what_failed_and_where_it_was_promised() {
-    let failed = observations(Outcome::Failed);
-    let page = page(vec![header(&["a"]), started("a"), finished("a", failed.judge(), failed)]);
+    let page = page(vec![header(&["a"]), started("a"), judged("a", Outcome::Failed)]);
     let first = page.find("<p class=\"what\">Failed: A replica takes over</p>").unwrap();
     let promises = page.find("id=\"promises\"").unwrap();
     assert!(first < promises);
@@ -220,14 +216,13 @@ fn every_citation_leads_to_what_the_document_says() {
 #[test]
 fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_contract_where_it_was_kept() {
     let at = |url: &str| {
-        let passed = observations(Outcome::Passed);
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.document = Some(url.to_owned());
         header.promises[0].at = Some("failover".into());
         let path = "system/system.yaml".to_owned();
         let file = DiagnosticsFile { path, bytes: 1, excerpt: String::new(), truncated: false };
         let kept = Event::DiagnosticsCollected { scenario: None, file };
-        page(vec![Event::RunStarted(header), kept, finished("a", passed.judge(), passed)])
+        page(vec![Event::RunStarted(header), kept, judged("a", Outcome::Passed)])
     };
     let page = at("https://docs.example/k8s");
     let link = "<a href=\"https://docs.example/k8s#failover\" rel=\"noopener noreferrer\">Open the source</a>";
@@ -238,8 +233,7 @@ fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_co
 
 #[test]
 fn metrics_are_shown_as_measured() {
-    let passed = observations(Outcome::Passed);
-    let page = page(vec![header(&["a"]), finished("a", passed.judge(), passed)]);
+    let page = page(vec![header(&["a"]), judged("a", Outcome::Passed)]);
     assert!(page.contains("<data value=\"9.1\">9.1</data> s") && page.contains("of 12 s"));
 }
 
@@ -247,9 +241,8 @@ fn metrics_are_shown_as_measured() {
 fn matrix_differences_precede_the_grid() {
     let cell = |from: &str, outcome| Cell { finding: None, ..crate::matrix::tests::cell(from, Some(outcome)) };
     let matrix = Matrix { cells: vec![cell("api", Outcome::Passed), cell("web", Outcome::Failed)] };
-    let passed = observations(Outcome::Passed);
     let seen = Event::NetworkMatrix { scenario: "a".into(), matrix };
-    let page = page(vec![header(&["a"]), started("a"), seen, finished("a", passed.judge(), passed)]);
+    let page = page(vec![header(&["a"]), started("a"), seen, judged("a", Outcome::Passed)]);
     let at = |text: &str| page.find(text).unwrap_or_else(|| panic!("{text} is not in the HTML report"));
     let difference = at("web → db <span class=\"ports\">5432/tcp</span>");
     assert!(at("1 failed") < difference && difference < at("<table class=\"grid\">"));

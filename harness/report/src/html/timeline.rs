@@ -1,11 +1,12 @@
 //! The chart data of one scenario. Times are in milliseconds since the *zero point*, which is the first fault or,
 //! without faults, the start of the scenario. Each series has one value per second.
 
+use crate::lists::grouped;
 use crate::text;
-use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
+use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments, since};
 use gauntlet_checks::findings::HistoryChecked;
 use gauntlet_histories::history::OperationGroup;
-use gauntlet_recording::timeline::{PodState, Series};
+use gauntlet_recording::timeline::{KubernetesEvent, PodObservation, PodState, Series};
 use gauntlet_recording::{CheckResult, Subject, check};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -120,10 +121,6 @@ impl Timeline {
             clients,
         }
     }
-
-    pub fn to_json(&self) -> String {
-        super::embedded(self)
-    }
 }
 
 struct Axis {
@@ -134,7 +131,7 @@ struct Axis {
 impl Axis {
     /// Converts a Unix time in milliseconds to an offset from the zero point.
     fn at(&self, ms: u64) -> i64 {
-        i64::try_from(ms).unwrap_or(i64::MAX) - i64::try_from(self.zero_ms).unwrap_or(0)
+        since(ms, self.zero_ms)
     }
 
     /// The start of the axis in Unix milliseconds, rounded down to a second, and its length in seconds. The axis covers
@@ -180,14 +177,9 @@ impl Axis {
         spans
     }
 
-    fn pod(
-        &self,
-        namespace: &str,
-        name: &str,
-        observations: &[At<gauntlet_recording::timeline::PodObservation>],
-    ) -> Pod {
+    fn pod(&self, namespace: &str, name: &str, observations: &[At<PodObservation>]) -> Pod {
         let ends = observations.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
-        let span = |((at, observations), end): (&At<gauntlet_recording::timeline::PodObservation>, u64)| PodSpan {
+        let span = |((at, observations), end): (&At<PodObservation>, u64)| PodSpan {
             from: self.at(*at),
             to: self.at(end),
             state: observations.state,
@@ -204,7 +196,7 @@ impl Axis {
     }
 
     fn events(&self, timeline: &ScenarioTimeline) -> Vec<Tick> {
-        let tick = |(at, event): &At<gauntlet_recording::timeline::KubernetesEvent>| {
+        let tick = |(at, event): &At<KubernetesEvent>| {
             let times = if event.count > 1 { format!(" (×{})", event.count) } else { String::new() };
             let text = format!("{} {}: {}{times}", event.about, event.reason, event.message);
             Tick { at: self.at(*at), text, warning: event.warning }
@@ -240,21 +232,14 @@ impl Axis {
 }
 
 fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
-    let mut clients: Vec<Client> = Vec::new();
-    let mut by_client: BTreeMap<(&str, Option<&OperationGroup>), Group> = BTreeMap::new();
-    for part in series {
-        if !clients.iter().any(|client| client.name == part.client) {
-            clients.push(Client { name: part.client.clone(), groups: vec![], lost: vec![], is_blamed: false });
+    let client = |(name, parts): (&String, Vec<&Series>)| {
+        let mut groups: BTreeMap<Option<&OperationGroup>, Group> = BTreeMap::new();
+        for part in parts {
+            groups.entry(part.group.as_ref()).or_insert_with(|| Group::new(part, count)).merge_series(part, first_ms);
         }
-        let group = by_client.entry((&part.client, part.group.as_ref())).or_insert_with(|| Group::new(part, count));
-        group.merge_series(part, first_ms);
-    }
-    for ((name, _), group) in by_client {
-        if let Some(client) = clients.iter_mut().find(|client| client.name == name) {
-            client.groups.push(group);
-        }
-    }
-    clients
+        Client { name: name.clone(), groups: groups.into_values().collect(), lost: vec![], is_blamed: false }
+    };
+    grouped(series.iter().map(|part| (&part.client, part))).into_iter().map(client).collect()
 }
 
 impl Client {

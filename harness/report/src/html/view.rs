@@ -8,18 +8,18 @@ use super::graph::Drawing;
 use super::inline_code::inline_code;
 use super::overview::Overview;
 use super::promises::{Section, sections};
-use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
-use super::skipped::{SkippedGroup, skipped};
+use super::scenario::{self, Scenario, SearchCoverage, link, size};
+use super::skipped::{SkippedGroup, has_section, skipped};
 use crate::exposure::{self, Grid};
 use crate::model::{RunModel, ScenarioOutcome};
-use crate::repeats::{self, Repeated, Repetition};
-use crate::times::PHASES;
+use crate::repeats::{self, Repeated};
+use crate::times::{PHASES, duration, utc};
 use crate::{coverage, promises, scope, text};
 use askama::Template;
-use chrono::DateTime;
 use gauntlet_findings::words::{plural, sentence, was};
 use gauntlet_findings::{ExitCode, Outcome};
-use gauntlet_recording::event::RunHeader;
+use gauntlet_recording::event::{Promised, RunHeader};
+use gauntlet_recording::timeline::DiagnosticsFile;
 use gauntlet_recording::verdict::Reason;
 use gauntlet_recording::{CheckResult, Verdict};
 
@@ -34,8 +34,7 @@ const COLUMN_HINTS: [&str; coverage::COLUMNS.len()] = [
 
 #[derive(Template)]
 #[template(path = "report.html")]
-pub struct HtmlReport {
-    title: String,
+pub struct HtmlReport<'a> {
     run: String,
     /// The overall verdict, which determines the colour.
     word: &'static str,
@@ -62,8 +61,8 @@ pub struct HtmlReport {
     exposure: Vec<Grid>,
     /// The result of each promise, by document section.
     sections: Vec<Section>,
-    /// The id, text and citation of each promise or built-in check that has no row in `sections`.
-    not_looked_at: Vec<(String, String, Citation)>,
+    /// Each promise or built-in check that has no row in `sections`, with its citation.
+    not_looked_at: Vec<(&'a Promised, Citation)>,
     /// The document's passage for each promise.
     passages: Vec<Passage>,
     /// The path of the contract, relative to the run's directory, if the run saved the contract.
@@ -72,41 +71,27 @@ pub struct HtmlReport {
     needing_attention: Vec<Scenario>,
     other_scenarios: Vec<Scenario>,
     /// The heading with the number of skipped scenarios, and these scenarios grouped by reason.
-    skipped: Option<(String, Vec<SkippedGroup>)>,
+    skipped: Option<(String, Vec<SkippedGroup<'a>>)>,
     graph: Option<Drawing>,
     facts: Vec<(String, String)>,
     stages: Vec<(String, String, String)>,
     phases: Vec<&'static str>,
     times: Vec<TimesRow>,
-    repeats: Vec<RepeatView>,
+    repeats: Vec<Repeated>,
     notes: Vec<String>,
-    setup_files: Vec<FileView>,
+    setup_files: &'a [DiagnosticsFile],
     setup_searched: SearchCoverage,
-    style: &'static str,
-    script: &'static str,
-    uplot_style: &'static str,
-    uplot_script: &'static str,
-}
-
-/// A scenario that ran several times.
-struct RepeatView {
-    name: String,
-    rate: String,
-    metrics: Vec<String>,
-    /// Each repetition with its HTML anchor. Empty if all repetitions ended the same way.
-    repetitions: Vec<(String, Repetition)>,
 }
 
 /// A scenario's duration per phase and in total.
 struct TimesRow {
     name: String,
-    anchor: String,
     phases: Vec<String>,
     took: String,
 }
 
-impl HtmlReport {
-    pub fn new(run: &RunModel) -> Self {
+impl<'a> HtmlReport<'a> {
+    pub fn new(run: &'a RunModel) -> Self {
         let header = run.header.as_ref();
         let name = header.map_or("run".to_owned(), |header| header.run.to_string());
         let (word, headline) = headline(run);
@@ -116,11 +101,8 @@ impl HtmlReport {
         let sections = sections(run);
         let has_row = |id: &str| sections.iter().flat_map(|section| &section.promises).any(|row| row.id == id);
         let promised = header.iter().flat_map(|header| &header.promises).filter(|promised| !has_row(&promised.id));
-        let not_looked_at = promised.map(|p| (p.id.clone(), p.says.clone(), Citation::new(run, &p.id)));
-        let not_looked_at = not_looked_at.collect();
-        let setup_files: Vec<FileView> = run.diagnostics.iter().map(FileView::new).collect();
+        let not_looked_at = promised.map(|promised| (promised, Citation::new(run, &promised.id))).collect();
         Self {
-            title: format!("{word}: {name}"),
             word,
             headline,
             judged: text::promise::headline(&promises::judge_all(run)),
@@ -145,18 +127,14 @@ impl HtmlReport {
             facts: facts(run),
             stages: run.stages.iter().map(stage).collect(),
             phases: PHASES.iter().map(|phase| phase.title()).collect(),
-            repeats: repeats::from_run(run).into_iter().map(repeat).collect(),
+            repeats: repeats::from_run(run),
             times: run.outcomes.iter().map(|outcome| times(run, outcome)).collect(),
             notes: run.notes.iter().map(|(_, text)| text.clone()).collect(),
-            contract: contract(setup_files.iter().map(|file| file.path.as_str())),
+            contract: contract(run.diagnostics.iter().map(|file| file.path.as_str())),
             passages: passages(run),
-            setup_searched: SearchCoverage::from_files(&setup_files),
-            setup_files,
+            setup_searched: SearchCoverage::from_files(&run.diagnostics),
+            setup_files: &run.diagnostics,
             run: name,
-            style: assets::STYLE,
-            script: assets::SCRIPT,
-            uplot_style: assets::UPLOT_STYLE,
-            uplot_script: assets::UPLOT_SCRIPT,
         }
     }
 }
@@ -166,23 +144,10 @@ fn stage((stage, detail, took): &(gauntlet_recording::event::Stage, String, Opti
     (stage.title().to_owned(), detail.clone(), took)
 }
 
-fn repeat(repeated: Repeated) -> RepeatView {
-    let rate = repeated.rate();
-    let differs = repeated.differs;
-    let repetitions = if differs { repeated.repetitions } else { vec![] };
-    RepeatView {
-        name: repeated.scenario,
-        rate,
-        metrics: repeated.metrics,
-        repetitions: repetitions.into_iter().map(|repetition| (anchor(&repetition.name), repetition)).collect(),
-    }
-}
-
 fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
     let spent = |phase| run.times.in_phase(&outcome.scenario, phase).map_or("–".to_owned(), duration);
     TimesRow {
         name: outcome.scenario.clone(),
-        anchor: anchor(&outcome.scenario),
         phases: PHASES.into_iter().map(spent).collect(),
         took: duration(outcome.took_ms),
     }
@@ -237,8 +202,8 @@ fn headline(run: &RunModel) -> (&'static str, String) {
 
 /// For example `3 scenarios passed: 12 checks, 1 warning. 1 scenario was skipped.`
 fn passed_headline(run: &RunModel) -> String {
-    let passing: Vec<&CheckResult> = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Passed)).collect();
-    let expected_failures = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::ExpectedFailure)).count();
+    let passing: Vec<&CheckResult> = run.checks_with(Outcome::Passed).collect();
+    let expected_failures = run.checks_with(Outcome::ExpectedFailure).count();
     let counts = [
         (passing.len(), "check"),
         (expected_failures, "expected failure"),
@@ -280,17 +245,9 @@ fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();
-    let has_nothing_confirmed = |verdict: &Verdict| {
-        matches!(
-            verdict,
-            Verdict::Inconclusive { reasons } if *reasons == [Reason::NothingConfirmed]
-        )
-    };
+    let has_nothing_confirmed =
+        |verdict: &Verdict| *verdict == Verdict::Inconclusive { reasons: vec![Reason::NothingConfirmed] };
     judged.peek().is_some() && judged.all(|outcome| has_nothing_confirmed(&outcome.verdict))
-}
-
-pub fn checks(outcome: &ScenarioOutcome, wanted: Outcome) -> impl Iterator<Item = &CheckResult> {
-    outcome.observations.checks.iter().filter(move |check| check.outcome == wanted)
 }
 
 fn facts(run: &RunModel) -> Vec<(String, String)> {
@@ -305,8 +262,7 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         for (what, found) in &run.found {
             fact(what, found.clone());
         }
-        let at = i64::try_from(run.started_ms).ok().and_then(DateTime::from_timestamp_millis);
-        fact("started", at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M:%S UTC").to_string()));
+        fact("started", utc(run.started_ms, "%Y-%m-%d %H:%M:%S"));
         fact("took", run.finished.map_or("never finished".to_owned(), |f| duration(f.took_ms)));
         fact("seed", header.seed.to_string());
         for (image, substitute) in header.stubs.iter().filter(|_| run.has_cluster()) {

@@ -3,14 +3,13 @@
 use crate::matrix;
 use crate::text::check::{lists_examples, observed, word};
 use crate::text::metric;
+use crate::times::duration;
 use gauntlet_findings::Outcome;
-use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::words::plural;
 use gauntlet_recording::coverage::is_untested;
 use gauntlet_recording::event::{Event, RunHeader, Stage};
 use gauntlet_recording::verdict::Reason;
 use gauntlet_recording::{CheckResult, Proof, Verdict};
-use std::time::Duration;
 
 /// Lines that are always printed, in CI and on a terminal: verdicts, and everything that keeps a scenario from passing.
 pub fn essential(event: &Event) -> Option<String> {
@@ -39,7 +38,7 @@ pub fn essential(event: &Event) -> Option<String> {
             let mut observed = causes.filter(|cause| !cause.is_guess && *verdict == Verdict::Failed);
             let cause = observed.find_map(|cause| cause.finding.as_ref()?.message.lines().next());
             let why = error.or(found).or(cause).map(|message| format!(": {message}")).unwrap_or_default();
-            Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
+            Some(format!("[{scenario}] {} after {}{why}", verdict.word(), duration(*took_ms)))
         }
         Event::Error { stage, message, hints } => {
             let hints: String = hints.iter().map(|hint| format!("\nhint: {hint}")).collect();
@@ -92,7 +91,7 @@ pub fn progress(event: &Event) -> Option<String> {
             ))
         }
         Event::StageFinished { stage: Stage::SteadyState, took_ms } => {
-            Some(format!("waited {} for the deployment to become ready", span(*took_ms)))
+            Some(format!("waited {} for the deployment to become ready", duration(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
         // A passed trial of a search prints nothing, because the line that starts the next trial already shows the
@@ -100,9 +99,9 @@ pub fn progress(event: &Event) -> Option<String> {
         Event::TrialFinished { verdict: Verdict::Passed(_), .. } => None,
         Event::TrialFinished { scenario, verdict, took_ms } => {
             let why = error(verdict).map(|message| format!(": {message}")).unwrap_or_default();
-            Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
+            Some(format!("[{scenario}] {} after {}{why}", verdict.word(), duration(*took_ms)))
         }
-        Event::RunFinished { took_ms, .. } => Some(format!("run finished after {}", span(*took_ms))),
+        Event::RunFinished { took_ms, .. } => Some(format!("run finished after {}", duration(*took_ms))),
         _ => None,
     }
 }
@@ -128,13 +127,12 @@ fn cluster(provider: &str) -> String {
 pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
     match event {
         Event::StageStarted { stage, detail } => Some(format!("{}: {detail}", stage.title())),
-        Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), span(*took_ms))),
+        Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), duration(*took_ms))),
         Event::Waiting { .. } => waiting(event),
         Event::TrialFinished { scenario, verdict, took_ms } => {
-            Some(format!("[{scenario}] {} after {}", verdict.word(), span(*took_ms)))
+            Some(format!("[{scenario}] {} after {}", verdict.word(), duration(*took_ms)))
         }
         Event::Note { scenario, text } => Some(format!("{}{text}", tag(scenario.as_ref()))),
-        Event::Remark { remark } => Some(remark.to_string()),
         Event::Action { scenario, action } => {
             Some(format!("{}{}", tag(scenario.as_ref()), crate::text::action::action(action)))
         }
@@ -164,8 +162,8 @@ const UNLIMITED_MS: u64 = 3_600_000;
 /// The line for a waiting event: the condition, the elapsed time and the last observation.
 pub fn waiting(event: &Event) -> Option<String> {
     let Event::Waiting { scenario, what, last_seen, waited_ms, deadline_ms } = event else { return None };
-    let waited = span(*waited_ms);
-    let limit = if *deadline_ms < UNLIMITED_MS { format!(" of {}", span(*deadline_ms)) } else { String::new() };
+    let waited = duration(*waited_ms);
+    let limit = if *deadline_ms < UNLIMITED_MS { format!(" of {}", duration(*deadline_ms)) } else { String::new() };
     Some(format!("{}waiting for {what} ({waited}{limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
@@ -175,8 +173,11 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),
         Event::Waiting { scenario, what, last_seen, deadline_ms, .. } => {
-            let limit =
-                if *deadline_ms < UNLIMITED_MS { format!(" (at most {})", span(*deadline_ms)) } else { String::new() };
+            let limit = if *deadline_ms < UNLIMITED_MS {
+                format!(" (at most {})", duration(*deadline_ms))
+            } else {
+                String::new()
+            };
             let text = format!("waiting for {what}{limit}: {last_seen}");
             Some((scenario.as_deref(), text))
         }
@@ -204,10 +205,6 @@ pub fn ended(event: &Event) -> Option<Option<&str>> {
         Event::StageFinished { .. } | Event::Error { .. } => Some(None),
         _ => None,
     }
-}
-
-fn span(ms: u64) -> HumanDuration {
-    HumanDuration(Duration::from_millis(ms))
 }
 
 /// `[scenario] ` or nothing.

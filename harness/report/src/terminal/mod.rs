@@ -245,7 +245,7 @@ impl Live {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations};
+    use crate::model::tests::{header, judged, observations};
 
     const LOG: Style = Style { live: false, colour: false, verbose: false };
 
@@ -314,8 +314,7 @@ mod tests {
 
     #[test]
     fn live_lines_take_the_place_of_progress() {
-        let seen = observations(Outcome::Passed);
-        let events = [header(&["a"]), finished("a", seen.judge(), seen)];
+        let events = [header(&["a"]), judged("a", Outcome::Passed)];
         assert_eq!(log(LOG, 1, &events).len(), 2);
         assert_eq!(log(Style { live: true, ..LOG }, 1, &events), ["[a] passed after 1m1s"]);
     }

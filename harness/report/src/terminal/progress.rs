@@ -92,7 +92,7 @@ fn of_search(status: Status, age_ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{finished, header, observations, skipped};
+    use crate::model::tests::{finished, header, judged, skipped};
     use gauntlet_findings::Outcome;
     use gauntlet_recording::Observations;
 
@@ -101,11 +101,10 @@ mod tests {
         let Event::RunStarted(mut header) = header(&["a", "b", "c", "never"]) else { unreachable!("a header") };
         header.expected_ms = ["a", "b", "c"].map(|name| (name.to_owned(), 600_000)).into();
         let mut progress = Progress::default();
-        let passed = observations(Outcome::Passed);
         progress.add(&Record::new(0, Event::RunStarted(header)));
         assert_eq!(progress.text(0).unwrap(), "0 of 3 done, about 30m left");
         progress.add(&Record::new(0, finished("c", skipped(), Observations::default())));
-        progress.add(&Record::new(0, finished("a", passed.judge(), passed)));
+        progress.add(&Record::new(0, judged("a", Outcome::Passed)));
         assert_eq!(progress.text(1_320_000).unwrap(), "1 of 2 done, about 20m left");
         assert_eq!(progress.text(60_000).unwrap(), "1 of 2 done, about 10m left");
     }

@@ -2,7 +2,7 @@
 //! by a *packaged program*, such as the `redis-server` of this machine's distribution, so this module also checks that
 //! those programs are installed.
 
-use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
+use super::{CommandLineProvider, PreparedRun, kind, orphans};
 use async_trait::async_trait;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::notice::notice;
@@ -67,7 +67,7 @@ impl CommandLineProvider for Embedded {
 
     /// Also cleans up kind clusters, since they run on this machine too.
     async fn clean(&self, yes: bool) -> Result<Cleaned, Error> {
-        let kind = kind::from_arguments(&Details::default())?;
+        let kind = kind::without_options()?;
         let remarks = orphans::adopt(&kind, yes).await.unwrap_or_else(|error| {
             tracing::info!(%error, "cannot check Docker for unrecorded clusters");
             vec![]

@@ -1,8 +1,8 @@
 //! Prepares runs on kind clusters: checks that Docker and kind are installed, and lists the images that the nodes will
 //! have to pull. Also cleans up these clusters.
 
-use super::{CommandLineProvider, Details, PreparedRun, orphans};
-use crate::cli::KindArgs;
+use super::{CommandLineProvider, PreparedRun, orphans};
+use crate::cli::RunArgs;
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
@@ -52,29 +52,36 @@ pub async fn clean_recorded(provider: &Kind) -> Cleaned {
 ///
 /// # Errors
 /// The configuration or the Kubernetes version does not exist.
-pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
-    let defaults = KindArgs::default();
-    let arguments = details.kind.unwrap_or(&defaults);
-    let agent = match details.agent_image {
-        Some(image) => Agent::Given(image.to_owned()),
-        // The tag is unique, so that concurrent runs do not remove each other's image. With the tag `latest`, nodes
-        // would try to pull the image.
-        None => Agent::Built(format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple())),
-    };
+pub fn from_arguments(run: &RunArgs) -> Result<Kind, Error> {
+    let arguments = &run.kind;
+    let agent = run.agent_image.clone().map_or_else(built_agent, Agent::Given);
     let image = match (&arguments.node_image, arguments.kubernetes.first()) {
         (Some(custom_image), _) => NodeImage::Own(custom_image),
         (None, Some(version)) => NodeImage::Of(version),
         (None, None) => NodeImage::Default,
     };
     let topology = Topology::choose(arguments.kind_config.as_deref(), image)?;
-    if details.nodes.is_some() && !topology.scales {
+    if run.nodes.is_some() && !topology.scales {
         return Err(Error::input("--nodes has no effect: the file of --kind-config lists the nodes")
             .hint("leave it out, or change that file"));
     }
-    let archives = details.images.map(|images| images.image_archive.clone()).unwrap_or_default();
-    let mut kind = Kind::new(default_state_dir(), topology, agent, archives);
+    let mut kind = Kind::new(default_state_dir(), topology, agent, run.images.image_archive.clone());
     if let Some(within) = arguments.ready_within {
         kind.ready_within = within.0;
     }
     Ok(kind)
+}
+
+/// Creates the provider for commands that start no cluster.
+///
+/// # Errors
+/// The default configuration cannot be read.
+pub fn without_options() -> Result<Kind, Error> {
+    Ok(Kind::new(default_state_dir(), Topology::choose(None, NodeImage::Default)?, built_agent(), vec![]))
+}
+
+fn built_agent() -> Agent {
+    // The tag is unique, so that concurrent runs do not remove each other's image. With the tag `latest`, nodes would
+    // try to pull the image.
+    Agent::Built(format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple()))
 }

@@ -1,7 +1,7 @@
 //! Prepares runs on existing clusters. These have other users, so every change needs confirmation in advance.
 
-use super::{CommandLineProvider, Details, PreparedRun};
-use crate::cli::ClusterArgs;
+use super::{CommandLineProvider, PreparedRun};
+use crate::cli::{ClusterArgs, RunArgs};
 use crate::commands::consent;
 use async_trait::async_trait;
 use gauntlet_cluster::apply::name_of;
@@ -27,7 +27,7 @@ const GONE_WITHIN: Duration = Duration::from_secs(180);
 ///
 /// # Errors
 /// `--context` is missing.
-pub fn from_arguments(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Kubeconfig, Error> {
+pub fn from_arguments(arguments: &ClusterArgs, run: Option<&RunArgs>) -> Result<Kubeconfig, Error> {
     let Some(context) = arguments.context.clone() else {
         return Err(Error::input("--cluster kubeconfig requires --context")
             .hint("add --context NAME; `kubectl config get-contexts` lists them"));
@@ -35,8 +35,9 @@ pub fn from_arguments(arguments: &ClusterArgs, details: &Details<'_>) -> Result<
     Ok(Kubeconfig {
         file: arguments.kubeconfig.clone().unwrap_or_else(default_file),
         context,
-        node_faults: details.node_faults,
-        agent_image: details.agent_image.unwrap_or(AGENT_IMAGE).to_owned(),
+        // A dead run may have left node faults on the cluster, so cleaning up gets the access that healing them needs.
+        node_faults: run.is_none_or(|run| run.allow_node_faults),
+        agent_image: run.and_then(|run| run.agent_image.as_deref()).unwrap_or(AGENT_IMAGE).to_owned(),
     })
 }
 

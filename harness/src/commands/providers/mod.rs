@@ -6,9 +6,9 @@ mod kind;
 mod kubeconfig;
 mod orphans;
 
-pub use kind::from_arguments as kind;
+pub use kind::without_options as kind;
 
-use crate::cli::{ClusterArgs, ImageArgs, KindArgs, RunArgs};
+use crate::cli::{ClusterArgs, RunArgs};
 use async_trait::async_trait;
 use gauntlet_cluster::Provider;
 use gauntlet_engine::clean::Cleaned;
@@ -50,88 +50,60 @@ pub struct PreparedRun<'a> {
     pub scenarios: &'a [Planned],
 }
 
-/// Provider-specific options.
-#[derive(Default)]
-pub struct Details<'a> {
-    pub agent_image: Option<&'a str>,
-    /// Nodes of an existing cluster may be drained.
-    pub node_faults: bool,
-    pub kind: Option<&'a KindArgs>,
-    /// Pods of an embedded cluster may be given this machine's files and devices.
-    pub host_access: bool,
-    /// The Services of an embedded cluster route to changed pods without the usual propagation delay.
-    pub ideal: bool,
-    /// How many seconds the DNS of an embedded cluster caches an answer.
-    pub dns_ttl: Option<u32>,
-    /// The number of worker nodes.
-    pub nodes: Option<u8>,
-    pub images: Option<&'a ImageArgs>,
-    /// Images that an embedded cluster cannot get are replaced by stubs that only listen on their ports.
-    pub stubs: bool,
-    /// The cluster of an earlier run is used again.
-    pub reuse: bool,
-    /// Missing programs are not fetched.
-    pub no_install: bool,
-}
-
 const NAMES: [&str; 3] = ["embedded", "kind", "kubeconfig"];
 
-/// The provider that `--cluster` names.
+/// The provider that `--cluster` names. `run` has the further options of a run; `gauntlet clean` has none.
 ///
 /// # Errors
 /// There is no such provider, or its options contradict each other.
-pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn CommandLineProvider>, Error> {
+pub fn choose(arguments: &ClusterArgs, run: Option<&RunArgs>) -> Result<Arc<dyn CommandLineProvider>, Error> {
     let name = arguments.cluster.as_str();
     if !NAMES.contains(&name) {
         let error = Error::input(format!("unknown cluster provider `{name}`"));
         return Err(suggest::sentence(name, NAMES).into_iter().fold(error, Error::hint));
     }
-    check_options(arguments, details)?;
-    Ok(match name {
-        "kubeconfig" => Arc::new(kubeconfig::from_arguments(arguments, details)?),
-        "kind" => Arc::new(kind(details)?),
-        _ => Arc::new(Embedded {
-            control_plane: ControlPlane {
-                version: details.kind.map(KindArgs::versions).transpose()?.into_iter().flatten().next(),
-                no_install: details.no_install,
-            },
-            host_access: details.host_access,
-            ideal: details.ideal,
-            dns_ttl: details.dns_ttl,
-            allowed_hosts: details.images.map(|images| images.allow_host.clone()).unwrap_or_default(),
+    check_options(arguments, run)?;
+    Ok(match (name, run) {
+        ("kubeconfig", _) => Arc::new(kubeconfig::from_arguments(arguments, run)?),
+        ("kind", Some(run)) => Arc::new(kind::from_arguments(run)?),
+        ("kind", None) => Arc::new(kind()?),
+        (_, Some(run)) => Arc::new(Embedded {
+            control_plane: ControlPlane { version: run.kind.versions()?.first().copied(), no_install: run.no_install },
+            host_access: run.allow_host_access,
+            ideal: run.ideal,
+            dns_ttl: run.dns_ttl,
+            allowed_hosts: run.images.allow_host.clone(),
             ..Embedded::default()
         }),
+        (_, None) => Arc::new(Embedded::default()),
     })
 }
 
 /// Refuses options that would have no effect with the chosen provider.
-fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), Error> {
-    let default_kind = KindArgs::default();
-    let kind = details.kind.unwrap_or(&default_kind);
-    let default_images = ImageArgs::default();
-    let images = details.images.unwrap_or(&default_images);
+fn check_options(arguments: &ClusterArgs, run: Option<&RunArgs>) -> Result<(), Error> {
+    let has = |is_given: fn(&RunArgs) -> bool| run.is_some_and(is_given);
     let options: [(&str, bool, &[&str]); 21] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),
-        ("--allow-node-faults", details.node_faults, &["kubeconfig"]),
-        ("--agent-image", details.agent_image.is_some(), &["kind", "kubeconfig"]),
-        ("--nodes", details.nodes.is_some(), &["embedded", "kind"]),
-        ("--allow-host-access", details.host_access, &["embedded"]),
-        ("--ideal", details.ideal, &["embedded"]),
-        ("--dns-ttl", details.dns_ttl.is_some(), &["embedded"]),
-        ("--kind-config", kind.kind_config.is_some(), &["kind"]),
-        ("--kubernetes", !kind.kubernetes.is_empty(), &["embedded", "kind"]),
-        ("--kubernetes with several versions", kind.kubernetes.len() > 1, &["embedded"]),
-        ("--node-image", kind.node_image.is_some(), &["kind"]),
-        ("--image-archive", !images.image_archive.is_empty(), &["embedded", "kind"]),
-        ("--pull", images.pull.is_some(), &["embedded"]),
-        ("--registry-mirror", !images.registry_mirror.is_empty(), &["embedded"]),
-        ("--registry-ca", !images.registry_ca.is_empty(), &["embedded"]),
-        ("--insecure-registry", !images.insecure_registry.is_empty(), &["embedded"]),
-        ("--allow-host", !images.allow_host.is_empty(), &["embedded"]),
-        ("--stubs", details.stubs, &["embedded"]),
-        ("--reuse", details.reuse, &["embedded"]),
-        ("--ready-within", kind.ready_within.is_some(), &["kind"]),
+        ("--allow-node-faults", has(|run| run.allow_node_faults), &["kubeconfig"]),
+        ("--agent-image", has(|run| run.agent_image.is_some()), &["kind", "kubeconfig"]),
+        ("--nodes", has(|run| run.nodes.is_some()), &["embedded", "kind"]),
+        ("--allow-host-access", has(|run| run.allow_host_access), &["embedded"]),
+        ("--ideal", has(|run| run.ideal), &["embedded"]),
+        ("--dns-ttl", has(|run| run.dns_ttl.is_some()), &["embedded"]),
+        ("--kind-config", has(|run| run.kind.kind_config.is_some()), &["kind"]),
+        ("--kubernetes", has(|run| !run.kind.kubernetes.is_empty()), &["embedded", "kind"]),
+        ("--kubernetes with several versions", has(|run| run.kind.kubernetes.len() > 1), &["embedded"]),
+        ("--node-image", has(|run| run.kind.node_image.is_some()), &["kind"]),
+        ("--image-archive", has(|run| !run.images.image_archive.is_empty()), &["embedded", "kind"]),
+        ("--pull", has(|run| run.images.pull.is_some()), &["embedded"]),
+        ("--registry-mirror", has(|run| !run.images.registry_mirror.is_empty()), &["embedded"]),
+        ("--registry-ca", has(|run| !run.images.registry_ca.is_empty()), &["embedded"]),
+        ("--insecure-registry", has(|run| !run.images.insecure_registry.is_empty()), &["embedded"]),
+        ("--allow-host", has(|run| !run.images.allow_host.is_empty()), &["embedded"]),
+        ("--stubs", has(|run| run.stubs), &["embedded"]),
+        ("--reuse", has(|run| run.reuse), &["embedded"]),
+        ("--ready-within", has(|run| run.kind.ready_within.is_some()), &["kind"]),
     ];
     let chosen = arguments.cluster.as_str();
     match options.iter().find(|(_, is_given, providers)| *is_given && !providers.contains(&chosen)) {
