@@ -25,6 +25,19 @@ impl Display for Step {
     }
 }
 
+/// The usage levels to try: first both resources below their promised targets, then each in turn above its target. A
+/// resource without a promise stays idle.
+pub fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
+    let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
+    // Exceed the target by more than the autoscaler's tolerance of 10 %, even after the autoscaler rounds the usage
+    // down.
+    let above = |target: u32| target * 115 / 100 + 2;
+    let low = Step { cpu: below(cpu), memory: below(memory), adds: false };
+    let by_cpu = cpu.map(|target| Step { cpu: above(target), adds: true, ..low });
+    let by_memory = memory.map(|target| Step { memory: above(target), adds: true, ..low });
+    [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
+}
+
 /// The autoscaler has not decided in time.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct NoDecision {

@@ -31,12 +31,14 @@
 //! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
 //! - [`host`]: programs that this machine must have
 //! - [`diagnostics`]: collecting redacted logs and objects, which help to find the cause of a failure
+//! - [`live`]: a running deployment, as stores and faults see it; [`clock`]: the time in recordings
 
 pub mod access;
 pub mod agent_pod;
 mod api_proxy;
 pub mod apply;
 pub mod apply_order;
+pub mod clock;
 pub mod connections;
 pub mod diagnostics;
 pub mod exec;
@@ -47,6 +49,7 @@ pub mod images;
 pub mod jobs;
 pub mod kubectl;
 pub mod limit_range;
+pub mod live;
 pub mod namespace_ownership;
 pub mod namespaces;
 pub mod newer_kind;

@@ -2,7 +2,7 @@
 
 use crate::progress::{Progress, Waiting};
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::{Finding, finding};
+use gauntlet_findings::{Error, Finding, finding};
 use gauntlet_recording::proof::WaitedInVain;
 use std::fmt::{self, Display};
 use std::time::Duration;
@@ -11,6 +11,24 @@ use tokio::time::{Instant, sleep};
 /// Bounds of the pause between two polls.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(3);
+
+/// What a wait has seen in place of its condition.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct NotYet(pub String);
+
+/// A [`NotYet`] with the arguments of `format!`.
+#[macro_export]
+macro_rules! not_yet {
+    ($($argument:tt)+) => { $crate::poll::NotYet(format!($($argument)+)) };
+}
+
+/// A request that fails during a wait is made again.
+impl From<Error> for NotYet {
+    fn from(error: Error) -> Self {
+        Self(error.message)
+    }
+}
 
 /// The condition was not met by the deadline.
 #[derive(Debug, Clone, PartialEq, Eq)]

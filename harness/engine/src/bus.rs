@@ -1,18 +1,17 @@
 //! The event bus: one thread writes events to disk and passes them to consumers in order, and emitting never blocks.
 //! Events are redacted here, before any consumer sees them.
 
+use gauntlet_cluster::clock::now_us;
 use gauntlet_findings::Error;
-use gauntlet_findings::duration::micros;
 use gauntlet_findings::error::WithContext;
-use gauntlet_recording::event::{Consumer, Event, Record};
+use gauntlet_recording::Redactor;
+use gauntlet_recording::event::{self, Consumer, Event, Record};
 use gauntlet_recording::migration::Format;
-use gauntlet_recording::{Redactor, event};
 use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::JoinHandle;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 enum Message {
     Event(Box<Record>),
@@ -40,12 +39,6 @@ impl Emitter {
 /// Milliseconds since 1970.
 pub fn now_ms() -> u64 {
     now_us() / 1000
-}
-
-/// Returns the current time in microseconds since 1970. Client histories use the same clock and unit.
-pub fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    micros(since)
 }
 
 /// The background thread that receives the events of all emitters.

@@ -1,6 +1,5 @@
 //! Works out what a scenario has tested of each workload, based on the clients that ran, the faults and the results.
 
-use crate::confirmed::Confirmed;
 use crate::context::{DeploymentContext, ResultContext};
 use gauntlet_checks::kinds::PVC_USED;
 use gauntlet_cluster::images;
@@ -15,6 +14,7 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::own_client::OwnClient;
 use gauntlet_recording::coverage::{Coverage, Data, Gap, Program, Requests};
 use gauntlet_recording::{CheckResult, Observations, Subject};
+use gauntlet_stores::confirmed::Confirmed;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

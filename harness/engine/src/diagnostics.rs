@@ -1,7 +1,6 @@
 //! Collects diagnostics and reports the collected files as events.
 
 use crate::bus::Emitter;
-use crate::confirmed::Confirmed;
 use crate::excerpt;
 use crate::stages::Stages;
 use crate::system::System;
@@ -15,6 +14,7 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_recording::Redactor;
 use gauntlet_recording::event::{Event, Stage};
 use gauntlet_recording::timeline::DiagnosticsFile;
+use gauntlet_stores::confirmed::Confirmed;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -210,14 +210,14 @@ fn runs(state_dir: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_faults::drain::NodeDrained;
+    use gauntlet_faults::kinds::drain::Cordon;
 
     #[test]
     fn run_is_dead_only_when_its_lock_is_released() {
         let state = tempfile::tempdir().unwrap();
         let run = RunId::new(0, 1);
         let record = RunRecord::create(state.path(), &run, "embedded", false).unwrap();
-        record.journal().unwrap().begin("c", &NodeDrained { node: "n".into() }).unwrap();
+        record.journal().unwrap().begin("c", &Cordon::new("n")).unwrap();
         assert!(RunRecord::dead(state.path()).unwrap().is_empty());
         drop(record);
         let dead = RunRecord::dead(state.path()).unwrap();
@@ -228,7 +228,7 @@ mod tests {
     fn a_healed_run_is_forgotten_and_an_open_one_is_not() {
         let state = tempfile::tempdir().unwrap();
         let record = RunRecord::create(state.path(), &RunId::new(0, 1), "embedded", false).unwrap();
-        let id = record.journal().unwrap().begin("c", &NodeDrained { node: "n".into() }).unwrap();
+        let id = record.journal().unwrap().begin("c", &Cordon::new("n")).unwrap();
         record.close().unwrap();
         let reclaimed = RunRecord::dead(state.path()).unwrap().pop().unwrap().unwrap();
         reclaimed.journal().unwrap().healed(id).unwrap();

@@ -1,12 +1,12 @@
 //! Injects, observes and heals the faults of a scenario. Gauntlet verifies that each fault took effect and that it was
 //! healed, and records that evidence as a *proof*.
 
-use crate::bus::{now_ms, now_us};
+use crate::bus::now_ms;
 use crate::context::ScenarioContext;
 use futures::StreamExt;
+use gauntlet_cluster::clock::now_us;
+use gauntlet_faults::Injected;
 use gauntlet_faults::disturbance::Disturbance;
-use gauntlet_faults::fault::inject_unproven;
-use gauntlet_faults::{Fault, Injected};
 use gauntlet_findings::Error;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_recording::Proof;
@@ -24,9 +24,9 @@ impl ScenarioContext {
     ///
     /// # Errors
     /// The fault could not be injected or healed, or `observe` failed. The engine heals what is left.
-    pub async fn with_fault<F: Fault, T>(
+    pub async fn with_fault<T>(
         &self,
-        fault: F,
+        fault: impl Disturbance + 'static,
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<Option<T>, Error> {
@@ -37,13 +37,14 @@ impl ScenarioContext {
     ///
     /// # Errors
     /// As [`ScenarioContext::with_fault`].
-    pub async fn with_faults<F: Fault, T>(
+    pub async fn with_faults<T>(
         &self,
-        faults: Vec<F>,
+        faults: Vec<impl Disturbance + 'static>,
         control: &Control,
         observe: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<Option<T>, Error> {
-        self.save_endangered_logs(faults.iter().map(Fault::disturbance).collect()).await;
+        let faults: Vec<_> = faults.into_iter().map(|fault| Arc::new(fault) as Arc<dyn Disturbance>).collect();
+        self.save_endangered_logs(&faults).await;
         self.phase(Phase::Inject);
         let mut ongoing = Vec::new();
         for fault in faults {
@@ -70,7 +71,7 @@ impl ScenarioContext {
     }
 
     /// Saves the logs of the pods that these faults may destroy.
-    pub async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
+    pub async fn save_endangered_logs(&self, faults: &[Arc<dyn Disturbance>]) {
         const AT_ONCE: usize = 8;
         let snapshot = self.view().snapshot();
         let mut saves = Vec::new();
@@ -94,9 +95,9 @@ impl ScenarioContext {
     ///
     /// # Errors
     /// The fault could not be injected.
-    pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
+    pub async fn inject(&self, disturbance: Arc<dyn Disturbance>, control: Control) -> Result<Ongoing, Error> {
         self.end_undisturbed().await;
-        let disturbance = fault.disturbance();
+
         self.faults.injected.lock().push(disturbance.clone());
         let scenario = self.name.clone();
         let description = disturbance.description();
@@ -111,16 +112,17 @@ impl ScenarioContext {
             (index, id)
         });
         self.emitter.emit(Event::FaultInjecting { scenario, fault: id.clone(), description });
-        let injected = inject_unproven(&self.fault_context, fault).await?;
-        Ok(Ongoing { injected, index, id, healing: TimeWindow { from_us: 0, to_us: 0 } })
+        let injected = Injected::new(&self.fault_context, disturbance).await?;
+        Ok(Ongoing { injected, index, id, took_effect: false, healing: TimeWindow { from_us: 0, to_us: 0 } })
     }
 
     /// Waits for the proof of a fault's effect, and records it.
-    pub async fn prove_effect<F: Fault>(&self, ongoing: &mut Ongoing<F>) {
-        ongoing.injected.prove_effect().await;
+    pub async fn prove_effect(&self, ongoing: &mut Ongoing) {
+        let proof = ongoing.injected.prove_effect().await;
+        ongoing.took_effect = proof.is_shown();
         self.intervals().set_effective(ongoing.index, now_us());
         self.record_intervals();
-        let proof = ongoing.injected.effect().clone();
+
         self.observe(|observations| observations.faults[ongoing.index].effect = proof.clone());
         self.emitter.emit(Event::FaultProven { scenario: self.name.clone(), fault: ongoing.id.clone(), proof });
     }
@@ -129,18 +131,18 @@ impl ScenarioContext {
     ///
     /// # Errors
     /// The fault could not be healed.
-    pub async fn heal<F: Fault>(&self, ongoing: &mut Ongoing<F>) -> Result<(), Error> {
+    pub async fn heal(&self, ongoing: &mut Ongoing) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         self.observe(|observations| observations.faults[ongoing.index].healing_ms = Some(now_ms()));
         let from_us = now_us();
-        ongoing.injected.heal_unproven().await?;
+        ongoing.injected.heal().await?;
         ongoing.healing = TimeWindow { from_us, to_us: now_us() };
         Ok(())
     }
 
     /// Waits for the proof that a fault is healed, and records it. If the caller delayed the proof, the delay is not
     /// added to the fault's interval.
-    pub async fn prove_healing<F: Fault>(&self, ongoing: Ongoing<F>) -> Proof {
+    pub async fn prove_healing(&self, ongoing: Ongoing) -> Proof {
         let began_us = now_us();
         let proof = ongoing.injected.prove_healing().await;
         self.intervals().set_healed(ongoing.index, ongoing.healing.widened(0, now_us().saturating_sub(began_us)));
@@ -152,15 +154,16 @@ impl ScenarioContext {
 
 /// An injected fault, and its index in the scenario's list of fault records.
 #[must_use = "the fault stays until it is healed"]
-pub struct Ongoing<F: Fault> {
-    injected: Injected<F>,
+pub struct Ongoing {
+    injected: Injected,
     index: usize,
     id: FaultId,
+    took_effect: bool,
     healing: TimeWindow,
 }
 
-impl<F: Fault> Ongoing<F> {
+impl Ongoing {
     pub fn took_effect(&self) -> bool {
-        matches!(self.injected.effect(), Proof::Shown(_))
+        self.took_effect
     }
 }

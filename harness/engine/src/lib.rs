@@ -34,7 +34,7 @@
 //! - `stages`: stages and progress as events
 //! - `connections`: the graph of who calls whom
 //! - `containers`: terminations and restarts of containers; `killed`: why a container was killed
-//! - [`confirmed`]: the inferred stores that clients can use; `untested`: subjects that cannot be tested
+//! -  `untested`: subjects that cannot be tested
 //! - `coverage`: what a scenario has tested of each workload
 //! - `options`: the configuration of a run; `timeout`: its time limit
 //! - `shared`: what the workers of a run share
@@ -42,7 +42,6 @@
 pub mod bus;
 mod capacity;
 pub mod clean;
-pub mod confirmed;
 mod connections;
 mod containers;
 pub mod context;

@@ -5,7 +5,7 @@ use crate::failure::Explain;
 use crate::plan::Planned;
 use crate::rerun::RerunCommand;
 use crate::retained::Keep;
-use crate::scenario::{Scenario, StoreConfirmation};
+use crate::scenario::Scenario;
 use crate::system::System;
 use crate::timeout::Timeout;
 use gauntlet_cluster::Provider;
@@ -27,7 +27,6 @@ pub struct Options {
     pub scenarios: Vec<Planned>,
     /// All scenarios, including unselected ones, so that reports can say which scenarios of a promise did not run.
     pub known_scenarios: Vec<&'static dyn Scenario>,
-    pub confirm_stores: StoreConfirmation,
     pub explain: Explain,
     pub seed: Seed,
     pub schedule: Schedule,

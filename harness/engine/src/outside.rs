@@ -90,7 +90,7 @@ impl ScenarioContext {
                 }
             }
         }
-        self.deployed_mut().endpoints = reached.into();
+        self.deployed_mut().live.endpoints = reached.into();
         self.deployed_mut().endpoints_without_address = without_address.into();
         Ok(())
     }

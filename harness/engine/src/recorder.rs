@@ -1,11 +1,12 @@
 //! Records pod changes and Kubernetes Events as run events, and saves the logs of terminating pods.
 
-use crate::bus::{Emitter, now_us};
+use crate::bus::Emitter;
 use crate::context::InspectionContext;
 use crate::context::inspection::noticed::{Noticed, Warnings};
 use crate::diagnostics_session::DiagnosticsSession;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::namespace_ownership::RunNamespaces;
 use gauntlet_cluster::timeline::{self, Pods};
 use gauntlet_cluster::view::{Snapshot, View, watches};

@@ -1,6 +1,5 @@
 //! The [`Scenario`] trait, and the [`Plan`]s that a scenario makes for a deployment.
 
-use crate::confirmed::Confirmed;
 use crate::context::{InspectionContext, ScenarioContext};
 use crate::trials::Trials;
 use futures::future::BoxFuture;
@@ -95,14 +94,6 @@ pub trait Scenario: Send + Sync {
     ) -> Option<Vec<CheckResult>> {
         None
     }
-}
-
-/// Functions that query a running cluster to confirm which of the inferred stores and proxies the test clients can use.
-#[derive(Clone, Copy)]
-pub struct StoreConfirmation {
-    /// Whether the cluster may differ from the contract in its stores or proxies.
-    pub is_needed: fn(&InspectionContext) -> bool,
-    pub run: fn(&InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>>,
 }
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;

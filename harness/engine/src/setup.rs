@@ -1,7 +1,6 @@
 //! Deploys an overlay on a new cluster, or its changes on a reused one, and waits for its steady state.
 
 use crate::bus::Emitter;
-use crate::confirmed::Confirmed;
 use crate::connections::Connections;
 use crate::controllers::{self, Controllers};
 use crate::diagnostics::{self, Collector, Target};
@@ -16,7 +15,7 @@ use crate::spread::Spread;
 use crate::stages::{EventProgress, Stages};
 use crate::startup::{self, HelmRun, Start, StartupFailure};
 use futures::{FutureExt, TryFutureExt};
-use gauntlet_cluster::apply::{ApiWarnings, NotApplied};
+use gauntlet_cluster::apply::{self, ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::{learn_secrets, namespaces_of};
 use gauntlet_cluster::progress::Progress;
@@ -25,11 +24,12 @@ use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::Search;
 use gauntlet_cluster::topology::{self, Zones};
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Access, Cluster, Provider, apply, prerequisites};
+use gauntlet_cluster::{Access, Cluster, Provider, prerequisites};
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::Manifest;
 use gauntlet_model::connections::Edge;
 use gauntlet_recording::event::{Event, Stage};
+use gauntlet_stores::confirmed::Confirmed;
 use k8s_openapi::jiff::Timestamp;
 use serde_json::Value;
 use std::path::Path;

@@ -1,8 +1,7 @@
 //! Runs the plans of one scenario on one cluster. There is one plan for each subject, such as a store.
 
-use crate::confirmed::{ONE_SYSTEM, Unusable};
 use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
-use crate::scenario::{Plan, Scenario, StoreConfirmation};
+use crate::scenario::{Plan, Scenario};
 use crate::untested::TESTED;
 use crate::{coverage, startup};
 use gauntlet_findings::{Error, Finding, Outcome, built_in_check, findings};
@@ -13,6 +12,8 @@ use gauntlet_recording::coverage::is_untested;
 use gauntlet_recording::event::Phase;
 use gauntlet_recording::scenario::ClusterNeed;
 use gauntlet_recording::{Check, CheckResult, Subject};
+use gauntlet_stores::confirmed::{ONE_SYSTEM, Unusable};
+use gauntlet_stores::stores::confirmation;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,11 +38,14 @@ impl InspectionContext {
     ///
     /// # Errors
     /// There is no steady state, or a client could not be started.
-    pub async fn confirmed_model(&self, confirm: StoreConfirmation) -> Result<Arc<Contract>, Error> {
+    pub async fn confirmed_model(&self) -> Result<Arc<Contract>, Error> {
         let find = || async {
             self.steady_state(STEADY_WITHIN).await?;
             self.cluster().flush_dns_cache().await?;
-            (confirm.run)(self).await
+            let confirmed = Box::pin(confirmation::confirm(self)).await?;
+            confirmed.remarks.iter().for_each(|remark| self.remark(remark.clone()));
+            confirmed.results.iter().for_each(|result| self.record(result.clone()));
+            Ok::<_, Error>(confirmed)
         };
         let confirmed = self.confirmed.get_or_try_init(find).await;
         Ok(confirmed.map_err(|error| error.doing("cannot confirm the stores"))?.contract.clone())
@@ -50,9 +54,9 @@ impl InspectionContext {
 
 /// Gives the context the stores that are confirmed on the cluster. The startup scenario is exempt, so that it can begin
 /// to watch pods without waiting for the confirmation.
-async fn with_stores(mut ctx: ScenarioContext, confirm: StoreConfirmation) -> Result<ScenarioContext, Error> {
-    if ctx.info.name != startup::SCENARIO && (confirm.is_needed)(&ctx) {
-        ctx.deployed_mut().contract = ctx.confirmed_model(confirm).await?;
+async fn with_stores(mut ctx: ScenarioContext) -> Result<ScenarioContext, Error> {
+    if ctx.info.name != startup::SCENARIO && confirmation::is_needed(&ctx) {
+        ctx.deployed_mut().live.contract = ctx.confirmed_model().await?;
     }
     Ok(ctx)
 }
@@ -61,12 +65,8 @@ async fn with_stores(mut ctx: ScenarioContext, confirm: StoreConfirmation) -> Re
 ///
 /// # Errors
 /// An error prevented a subject from being tested.
-pub(crate) async fn run(
-    scenario: &dyn Scenario,
-    planned: ScenarioContext,
-    confirm: StoreConfirmation,
-) -> Result<(), Error> {
-    let ctx = with_stores(planned.clone(), confirm).await?;
+pub(crate) async fn run(scenario: &dyn Scenario, planned: ScenarioContext) -> Result<(), Error> {
+    let ctx = with_stores(planned.clone()).await?;
     run_plans(scenario, &ctx).await?;
     ctx.check_late_workloads().await?;
     record_unusable_stores(scenario, &planned, &ctx);

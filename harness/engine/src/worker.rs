@@ -2,7 +2,7 @@
 
 use crate::context::inspection::noticed::Noticed;
 use crate::context::results::Grading;
-use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
+use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext, Succession};
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::directory::Directory;
 use crate::failure::{self, Facts};
@@ -19,10 +19,11 @@ use crate::startup::{self, StartupFailure};
 use crate::system::System;
 use crate::trials::{self, Trial, Trials};
 use crate::{coverage, decisions, image_failures, placement, retained, subjects, untested};
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::topology::NODES_PER_ZONE;
 use gauntlet_cluster::{Cluster, prerequisites, ready, runtime_error};
-use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::open_faults::{heal_all, still_open};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Error, Outcome, findings};
@@ -289,7 +290,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     let contract =
         deployed.confirmed.get().map_or(&shared.options.system.contract, |confirmed| &confirmed.contract).clone();
     let mut ctx = context(shared, planned, deployed).muted();
-    ctx.deployed_mut().contract = contract;
+    ctx.deployed_mut().live.contract = contract;
     planned.scenario.leftover(&ctx).await
 }
 
@@ -708,10 +709,7 @@ fn context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> ScenarioC
         reporting: result_context(shared, planned, deployed),
         noticed: Noticed { begun: ready::now(), ..Noticed::default() },
         faults: Default::default(),
-        run: run_of(deployed.cluster.id()).to_owned(),
         earlier_runs: deployed.earlier_runs,
-        subject: 0,
-        seed: planned.seed(options.seed),
         is_smoke_test: options.is_smoke_test,
     };
     ScenarioContext {
@@ -750,7 +748,6 @@ fn result_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Re
         omitted_phases: &[],
         is_muted: false,
         directory: shared.options.directory.scenario(&name),
-        redactor: shared.collector.redactor().clone(),
         name,
     }
 }
@@ -759,7 +756,9 @@ fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -
     let release = &deployed.release;
     let (_, next) = releases(shared, planned);
     let endpoints = release::with_pods(&release.endpoints, &deployed.view.snapshot());
-    DeploymentContext {
+    let upgraded: Arc<_> = Arc::default();
+    let name = planned.name().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    let live = LiveContext {
         contract: shared.options.system.contract.clone(),
         overlay: shared.options.system.overlay.clone(),
         workloads: release.workloads_of_scenarios(),
@@ -767,13 +766,23 @@ fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -
             Some(next) => release::kept(&endpoints, &next.endpoints),
             None => endpoints,
         },
-        endpoints_without_address: Arc::default(),
-        release: release.clone(),
-        next: next.cloned(),
-        upgraded: Arc::default(),
+        releases: Arc::new(Succession { first: release.clone(), later: Arc::clone(&upgraded) }),
+        has_next_release: next.is_some(),
         cluster: deployed.cluster.clone(),
         view: deployed.view.clone(),
         progress: Arc::new(EventProgress { emitter: shared.emitter.clone(), scenario: Some(planned.name()) }),
+        run: run_of(deployed.cluster.id()).to_owned(),
+        scenario: planned.scenario.info().name,
+        slug: if deployed.earlier_runs == 0 { name } else { format!("{name}-r{}", deployed.earlier_runs + 1) },
+        seed: planned.seed(shared.options.seed),
+        redactor: shared.collector.redactor().clone(),
+    };
+    DeploymentContext {
+        live,
+        endpoints_without_address: Arc::default(),
+        release: release.clone(),
+        next: next.cloned(),
+        upgraded,
         connections: deployed.connections.clone(),
         confirmed: deployed.confirmed.clone(),
     }
@@ -785,7 +794,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
         Broken::Scenario(Error::harness(format!("cannot create {}: {error}", ctx.directory.display())))
     })?;
     let scenario = planned.scenario;
-    let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
+    let mut task = tokio::spawn(subjects::run(scenario, ctx.clone()));
     let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);
     let subjects =
         planned.scenario.plan(OverlayContract { contract, ..ctx.overlay_contract() }).map_or(1, |plans| plans.len());

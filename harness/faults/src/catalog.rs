@@ -1,55 +1,55 @@
-//! Lists all types of disturbances. The list generates the code that writes each type to the fault journal and reads it
-//! back.
+//! Lists all disturbances by their names in the fault journal and in the ids of faults. These names never change.
 
-use crate::disturbance::{Disturbance, Listed};
+use crate::journal::Listed;
+use crate::{Disturbance, kinds, procedures};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::sync::Arc;
 
 macro_rules! disturbances {
-    ($($disturbance:ty,)+) => {
+    ($($name:literal => $disturbance:ty,)+) => {
         $(impl Listed for $disturbance {
             fn kind(&self) -> &'static str {
-                Self::name()
+                $name
             }
 
             fn to_json(&self) -> serde_json::Result<Value> {
-                serde_json::to_value(Tagged { disturbance: Self::name(), fields: self })
+                serde_json::to_value(Tagged { disturbance: $name, fields: self })
             }
         })+
 
         fn readers() -> Vec<(&'static str, Reader)> {
-            vec![$((<$disturbance>::name(), read::<$disturbance>)),+]
+            vec![$(($name, read::<$disturbance>)),+]
         }
     };
 }
 
 disturbances! {
-    crate::api_outage::ApiServerStopped,
-    crate::cron_job::CronJobStarted,
-    crate::truncate::FileDamaged,
-    crate::database_migration::MigrationBroken,
-    crate::deny::PolicyCreated,
-    crate::drain::NodeDrained,
-    crate::full_volume::VolumesFull,
-    crate::crash::ContainerCrashed,
-    crate::load::PodsLoaded,
-    crate::member_files::MemberFilesDamaged,
-    crate::outage::NodesDown,
-    crate::pause::ProcessPaused,
-    crate::release::ReleasesBroken,
-    crate::renewal::CertificateRenewed,
-    crate::replace::PodsKilled,
-    crate::replace::PodsStopped,
-    crate::replace::WorkloadsRestarted,
-    crate::skew::ClockSkewed,
-    crate::stress::ContainerStressed,
-    crate::test_changes::TestChanges,
-    crate::traffic::TrafficDisturbed,
-    crate::upgrade::WorkloadsUpgraded,
-    crate::volumes::VolumesDeleted,
-    crate::wipe::StoreWiped,
+    "api-outage" => kinds::api_outage::StopApi,
+    "crash-container" => kinds::crash::CrashContainer,
+    "damage-files" => kinds::damage_files::FlipBits,
+    "drain" => kinds::drain::Cordon,
+    "failing-migration" => kinds::fail_migrations::FailingMigration,
+    "failing-release" => kinds::bad_release::FailingRelease,
+    "full-volumes" => kinds::fill_volumes::FillVolumes,
+    "kill-pods" => kinds::kill::KillPods,
+    "load-pods" => kinds::load::LoadPods,
+    "lose-volumes" => procedures::volumes::LoseVolumes,
+    "node-outage" => kinds::node_outage::NodeOutage,
+    "pause-process" => kinds::pause::PauseProcess,
+    "policy" => procedures::deny::DenyIngress,
+    "renew-certificate" => kinds::renew_certificate::WriteCertificate,
+    "rolling-restart" => kinds::restart::RollingRestart,
+    "skew-clock" => kinds::skew_clock::ShiftClock,
+    "start-cron-job" => kinds::start_cron_job::CreateJob,
+    "stop-pods" => kinds::stop::StopPods,
+    "stress-container" => kinds::stress::StressContainer,
+    "test-changes" => procedures::test_changes::TestChanges,
+    "traffic" => crate::traffic::DisturbTraffic,
+    "truncate-file" => procedures::truncate::TruncateFile,
+    "upgrade" => kinds::release::ApplyRelease,
+    "wipe" => procedures::wipe::Wipe,
 }
 
 #[derive(Serialize)]
@@ -74,7 +74,7 @@ pub(crate) fn from_json(json: &Value) -> Option<Arc<dyn Disturbance>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outage::Outage;
+    use crate::kinds::node_outage::Outage;
     use k8s_openapi::api::core::v1::Pod;
     use serde_json::json;
     use std::collections::BTreeSet;

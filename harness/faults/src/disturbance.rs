@@ -1,31 +1,113 @@
-//! A *disturbance* describes what a fault does to a cluster. It is plain data, with which another process can heal the
-//! fault.
+//! A *disturbance* is what a fault does to a cluster: it is injected, proven to have taken effect, healed, and proven to
+//! be healed.
 
+use crate::journal::{Journal, Listed};
 use async_trait::async_trait;
-use gauntlet_cluster::Cluster;
-use gauntlet_cluster::view::Snapshot;
-use gauntlet_findings::Error;
+use gauntlet_cluster::poll::{NotYet, Pace, TimedOut, poll_with};
+use gauntlet_cluster::view::{Snapshot, View};
+use gauntlet_cluster::{Cluster, Progress};
+use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_recording::interval::Impact;
+use gauntlet_recording::proof::NotRecorded;
 use k8s_openapi::api::core::v1::Pod;
-use serde_json::Value;
 use std::fmt;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-/// A reversible disturbance of a cluster. Its fields are written to the fault journal, so their names are stable.
+findings! {
+    NothingToHeal = "nothing-to-heal" => "the new pods stay, so there is nothing to heal";
+}
+
+/// What was observed on the cluster: as a proof, or in place of one.
+pub type Proven = Result<Finding, Finding>;
+
+/// What a fault acts on and reports to.
+#[derive(Clone)]
+pub struct FaultContext {
+    pub cluster: Arc<dyn Cluster>,
+    pub view: Arc<View>,
+    pub journal: Arc<Journal>,
+    pub progress: Arc<dyn Progress>,
+}
+
+impl FaultContext {
+    /// Waits until `condition` holds on the cluster.
+    pub(crate) async fn watch<T: Send>(
+        &self,
+        what: &str,
+        within: Duration,
+        mut condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
+    ) -> Result<T, TimedOut<String>> {
+        let look = |snapshot: &Snapshot| condition(snapshot).map_err(|NotYet(seen)| seen);
+        self.view.wait_for(what, within, self.progress.as_ref(), look).await
+    }
+
+    /// As [`Self::watch`], with `shown` as the proof.
+    pub(crate) async fn prove(
+        &self,
+        what: &str,
+        within: Duration,
+        condition: impl FnMut(&Snapshot) -> Result<(), NotYet> + Send,
+        shown: impl Into<Finding>,
+    ) -> Proven {
+        self.watch(what, within, condition).await?;
+        Ok(shown.into())
+    }
+
+    /// Waits for a condition that cannot be watched.
+    pub(crate) async fn poll<T, F: Future<Output = Result<T, NotYet>> + Send>(
+        &self,
+        pace: Pace,
+        what: &str,
+        within: Duration,
+        look: impl FnMut() -> F + Send,
+    ) -> Result<T, TimedOut<NotYet>> {
+        poll_with(pace, self.progress.as_ref(), what, within, look).await
+    }
+}
+
+/// What a disturbance has noted while it was injected.
+pub(crate) fn recorded<T>(noted: &OnceLock<T>) -> Result<&T, Finding> {
+    noted.get().ok_or_else(|| NotRecorded.into())
+}
+
+/// One change of a cluster. Its proofs rest on what is observed there, never on its parameters alone. Its serialized
+/// fields are all that another process has to heal it with, so their names are stable.
 #[async_trait]
-pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
-    /// The kind of fault, as used in the journal and in fault ids in run records. These strings are stable.
-    fn name() -> &'static str
-    where
-        Self: Sized;
-
+pub trait Disturbance: Listed + Send + Sync {
     /// What the fault does and to what, as in `crash the container redis in the pod shop/db-0`.
     fn description(&self) -> String;
 
-    /// Heals the fault. Idempotent, and safe if the fault was never injected.
+    /// Checks that the fault may be injected. For example, a node that someone else has cordoned must not be drained,
+    /// because healing would uncordon it.
+    ///
+    /// # Errors
+    /// The fault must not be injected; nothing was changed.
+    async fn check(&self, _ctx: &FaultContext) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Injects the fault, first recording the state that the proofs compare with.
+    ///
+    /// # Errors
+    /// The fault could not be injected.
+    async fn inject(&self, ctx: &FaultContext) -> Result<(), Error>;
+
+    /// Waits for proof that the fault took effect.
+    async fn took_effect(&self, ctx: &FaultContext) -> Proven;
+
+    /// Heals the fault. Idempotent, and safe if the fault was never injected. By default there is nothing to heal.
     ///
     /// # Errors
     /// The fault could not be healed.
-    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error>;
+    async fn heal(&self, _cluster: &dyn Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Waits for proof that the fault is healed.
+    async fn is_healed(&self, _ctx: &FaultContext) -> Proven {
+        Ok(NothingToHeal.into())
+    }
 
     /// Heals a fault whose scenario has ended, possibly in the middle of injecting or healing it.
     ///
@@ -75,20 +157,6 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
     fn may_end(&self, _pod: &Pod) -> bool {
         true
     }
-}
-
-/// A disturbance that can be written to the journal and read back. Only the list in `catalog.rs` implements this trait.
-/// A disturbance that is missing from that list could not be healed by another process, and so it does not compile.
-#[diagnostic::on_unimplemented(note = "add `{Self}` to the list in harness/faults/src/catalog.rs")]
-pub trait Listed {
-    /// The [`Disturbance::name`] of its type.
-    fn kind(&self) -> &'static str;
-
-    /// The disturbance's kind and fields, as the journal records them.
-    ///
-    /// # Errors
-    /// A field cannot be written as JSON.
-    fn to_json(&self) -> serde_json::Result<Value>;
 }
 
 impl fmt::Display for dyn Disturbance {

@@ -1,176 +1,228 @@
-//! The life cycle of a fault: it is injected, proven to have taken effect, healed, and proven to be healed.
+//! The table of all faults that an experiment can name.
 
-use crate::disturbance::Disturbance;
-use crate::journal::Journal;
-use async_trait::async_trait;
-use futures::FutureExt;
-use futures::future::BoxFuture;
-use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_cluster::{Cluster, Progress};
-use gauntlet_findings::{Error, Finding};
-use gauntlet_recording::Proof;
-use gauntlet_recording::proof::NotRecorded;
-use std::sync::Arc;
-use std::time::Duration;
+use crate::kind::{Hits, Injection, Kind, Properties, Site};
+use crate::kinds::{
+    api_outage, bad_release, calls, crash, damage_files, dns_outage, drain, fail_migrations, fill_volumes, kill, load,
+    node_outage, partition, pause, release, renew_certificate, restart, skew_clock, start_cron_job, stop, stress,
+};
+use crate::target::{Target, Targets};
+use gauntlet_checks::experiment::Shape;
+use gauntlet_checks::experiment::recording::Effect;
+use gauntlet_findings::Error;
+use gauntlet_model::Capability;
+use gauntlet_model::proposal::flow;
+use serde_json::{Value, json};
 
-/// What a fault acts on and reports to.
-#[derive(Clone)]
-pub struct FaultContext {
-    pub cluster: Arc<dyn Cluster>,
-    pub view: Arc<View>,
-    pub journal: Arc<Journal>,
-    pub progress: Arc<dyn Progress>,
-}
-
-impl FaultContext {
-    /// Waits until `condition` holds on the cluster, and returns `shown` as the proof. After a timeout, the proof is
-    /// reported as missing.
-    pub async fn prove(
-        &self,
-        what: &str,
-        within: Duration,
-        condition: impl FnMut(&Snapshot) -> Result<(), String> + Send,
-        shown: Finding,
-    ) -> Proof {
-        match self.view.wait_for(what, within, self.progress.as_ref(), condition).await {
-            Ok(()) => Proof::Shown(shown),
-            Err(late) => Proof::Missing(late.into()),
+/// Declares the enum [`Fault`]. A row is `Key(KEYS)`, or `Key = KIND` for a fault that is only a word.
+macro_rules! faults {
+    ($($(#[$doc:meta])+ $name:ident $(($keys:ty))? $(= $word:path)?,)+) => {
+        /// The kind of fault, and its target.
+        #[derive(Debug, Clone, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+        #[serde(deny_unknown_fields, rename_all = "kebab-case")]
+        pub enum Fault {
+            $($(#[$doc])+ $name $(($keys))?,)+
         }
-    }
-}
 
-/// One fault. Its proofs are based on the observed cluster state, never on the fault's parameters alone.
-#[async_trait]
-pub trait Fault: Send + Sync {
-    /// The data that another process needs to heal the fault.
-    fn disturbance(&self) -> Arc<dyn Disturbance>;
-
-    /// Checks that the fault may be injected. For example, a node that someone else has cordoned must not be drained,
-    /// because healing would uncordon it.
-    ///
-    /// # Errors
-    /// The fault must not be injected; nothing was changed.
-    async fn check(&self, _fault_context: &FaultContext) -> Result<(), Error> {
-        Ok(())
-    }
-
-    /// Injects the fault, first recording the state that the proofs compare with.
-    ///
-    /// # Errors
-    /// The fault could not be injected.
-    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error>;
-
-    /// Waits for proof that the fault took effect.
-    async fn took_effect(&self, fault_context: &FaultContext) -> Proof;
-
-    /// Waits for proof that the fault is healed.
-    async fn is_healed(&self, fault_context: &FaultContext) -> Proof;
-}
-
-/// Journals the fault, injects it, then proves its effect. If injection fails, the fault is healed immediately.
-///
-/// # Errors
-/// The fault could not be journalled or injected.
-pub async fn inject<F: Fault>(fault_context: &FaultContext, fault: F) -> Result<Injected<F>, Error> {
-    let mut injected = inject_unproven(fault_context, fault).await?;
-    injected.prove_effect().await;
-    Ok(injected)
-}
-
-/// Like [`inject`], but does not wait for the proof. The caller can do other work while [`Injected::prove_effect`]
-/// runs.
-///
-/// # Errors
-/// As [`inject`].
-pub async fn inject_unproven<F: Fault>(fault_context: &FaultContext, mut fault: F) -> Result<Injected<F>, Error> {
-    let id = begin(fault_context, &mut fault).await?;
-    Ok(Injected { fault_context: fault_context.clone(), fault, id, effect: Proof::Missing(NotRecorded.into()) })
-}
-
-/// Checks, journals and injects the fault, and returns its id in the journal. This function is not generic, so that it
-/// is compiled once instead of once per fault type.
-fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<u64, Error>> {
-    let work = async move {
-        let disturbance = fault.disturbance();
-        fault.check(fault_context).await.map_err(|error| error.doing(format!("cannot inject `{disturbance}`")))?;
-        let id = fault_context.journal.begin(fault_context.cluster.id(), disturbance.as_ref())?;
-        if let Err(error) = fault.act(fault_context).await {
-            if disturbance.heal(fault_context.cluster.as_ref()).await.is_ok() {
-                fault_context.journal.healed(id)?;
+        impl Fault {
+            pub fn kind(&self) -> &dyn Kind {
+                match self {
+                    $($(Self::$name(keys) => keys as &$keys,)? $(Self::$name => &$word,)?)+
+                }
             }
-            return Err(error.doing(format!("cannot inject `{disturbance}`")));
+
+            /// Mutable access to the fault's [`Self::pods`] or [`Self::whole_workloads`].
+            pub fn targets_mut(&mut self) -> Option<&mut Targets> {
+                match self {
+                    $($(Self::$name(keys) => <$keys>::targets_mut(keys),)?)+
+                    _ => None,
+                }
+            }
         }
-        Ok(id)
+
+        $($(impl From<$keys> for Fault {
+            fn from(keys: $keys) -> Self {
+                Self::$name(keys)
+            }
+        })?)+
     };
-    work.boxed()
 }
 
-/// A fault that is in effect until it is healed. If this value is dropped without healing, the fault stays in the
-/// journal, and the engine heals it at the end of the scenario.
-#[must_use = "the fault stays until it is healed"]
-pub struct Injected<F: Fault> {
-    fault_context: FaultContext,
-    fault: F,
-    id: u64,
-    effect: Proof,
+faults! {
+    /// Kills the processes of these pods with SIGKILL, and then deletes the pods.
+    Kill(kill::Kill),
+    /// Deletes these pods with their grace period.
+    Stop(stop::Stop),
+    /// Kills the main container of these pods, and keeps it down.
+    Crash(crash::Crash),
+    /// Kills another container of some pods, and keeps it down.
+    CrashSidecar(crash::CrashSidecar),
+    /// Pauses one process with SIGSTOP.
+    Pause(pause::Pause),
+    /// Keeps threads busy in the cgroup of a container, so that its CPU limit throttles it.
+    StressCpu(stress::StressCpu),
+    /// Takes memory in the cgroup of a container, which is OOM-killed if that exceeds its limit.
+    StressMemory(stress::StressMemory),
+    /// Shifts the wall clock of the processes of a container.
+    SkewClock(skew_clock::SkewClock),
+    /// Flips bits in the files of a minority of a StatefulSet's members. Healing repairs those that do not get ready.
+    DamageFiles(damage_files::DamageFiles),
+    /// Fills the volumes of these workloads.
+    FillVolumesOf(fill_volumes::FillVolumesOf),
+    /// Powers off the nodes of these pods.
+    StopNodeOf(node_outage::StopNodeOf),
+    /// Freezes the nodes of these pods.
+    FreezeNodeOf(node_outage::FreezeNodeOf),
+    /// Takes the nodes of these pods off the network.
+    IsolateNodeOf(node_outage::IsolateNodeOf),
+    /// Cordons the nodes of these pods, and checks that they can be drained.
+    DrainNodeOf(drain::DrainNodeOf),
+    /// Evicts pods until each PDB refuses one more, and checks that they return.
+    ExhaustPdbs = drain::ExhaustPdbs,
+    /// Drops all packets between some pods and others.
+    Partition(partition::Partition),
+    /// Partitions these pods from the others of their workload and from what it calls, but not from its clients.
+    PartitionFromPeers(partition::PartitionFromPeers),
+    /// Partitions these pods from all pods but those of their workload.
+    PartitionFromClients(partition::PartitionFromClients),
+    /// Disturbs the calls of one workload to another.
+    Calls(calls::Calls),
+    /// Names do not resolve.
+    DnsOutage = dns_outage::DnsOutage,
+    /// The API server is down. Nothing but `wait` can happen meanwhile.
+    ApiOutage = api_outage::ApiOutage,
+    /// The API server goes down right after these pods were killed, so that controllers have to catch up afterwards.
+    ApiOutageAfterKill(api_outage::ApiOutageAfterKill),
+    /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes the added pods.
+    CpuLoad(load::CpuLoad),
+    /// Like `cpu-load`, with a usage that adds only a few pods. Healing scales down to the autoscaler's minimum.
+    ModerateCpuLoad(load::ModerateCpuLoad),
+    /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
+    LoadBelowTarget(load::LoadBelowTarget),
+    /// Replaces the certificate in this Secret. If Gauntlet did not issue it, an extra certificate is appended instead.
+    RenewCertificate(renew_certificate::RenewCertificate),
+    /// Begins a rolling restart of these workloads.
+    Restart(restart::Restart),
+    /// Applies the deployed release again, and checks that it comes up.
+    Reapply = release::Reapply,
+    /// Runs `helm rollback` to the revision before the last `reapply`, and checks that it comes up.
+    HelmRollback = release::HelmRollback,
+    /// Rolls the release out over that of `--from`, and checks that it comes up.
+    Upgrade = release::Upgrade,
+    /// Rolls out a release with a defect. Healing rolls the Deployments back.
+    BadRelease(bad_release::BadRelease),
+    /// Lets the database migrations of a new release fail halfway.
+    FailMigrations = fail_migrations::FailMigrations,
+    /// Starts a Job from this CronJob, and waits for its end.
+    StartCronJob(start_cron_job::StartCronJob),
 }
 
-impl<F: Fault> Injected<F> {
-    /// The proof that the fault took effect.
-    pub fn effect(&self) -> &Proof {
-        &self.effect
+impl Fault {
+    /// The fault's key in an experiment, such as `kill`.
+    pub fn key(&self) -> String {
+        match json!(self) {
+            Value::Object(entry) => entry.keys().cloned().collect(),
+            word => word.as_str().unwrap_or_default().to_owned(),
+        }
     }
 
-    /// Heals the fault and proves that it is healed.
+    /// The capability that a cluster needs for this fault.
+    pub fn needs(&self) -> Option<Capability> {
+        self.properties().needs
+    }
+
+    /// Whether the fault stays in place until it is healed.
+    pub fn lasts(&self) -> bool {
+        self.properties().lasts
+    }
+
+    /// What decides whether a check has something to judge after this fault.
+    pub fn shape(&self) -> Shape {
+        let own = || self.own_targets().into_iter().flat_map(|targets| &targets.0);
+        let hits_sentinels = own().any(|target| matches!(target, Target::MostSentinels(_)));
+        Shape {
+            effect: if hits_sentinels { Effect::SentinelsDown } else { self.properties().effect },
+            is_on_nodes: self.nodes().is_some(),
+            hits_majority: own().any(|target| matches!(target, Target::All(_) | Target::Majority(_))),
+            spares_primary: own().all(|target| matches!(target, Target::Replica(_))),
+        }
+    }
+
+    pub fn properties(&self) -> Properties {
+        self.kind().properties()
+    }
+
+    /// Builds the parts to inject for this fault.
     ///
     /// # Errors
-    /// The fault could not be healed.
-    pub async fn heal(self) -> Result<Proof, Error> {
-        self.heal_unproven().await?;
-        Ok(self.prove_healing().await)
+    /// The deployment has nothing that the fault could hit, or the cluster does not respond.
+    pub async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
+        let injection = self.kind().prepare(site).await?;
+        if injection.parts.is_empty() && injection.work.is_none() {
+            return Err(Error::harness(format!("the deployment has nothing that {} could hit", flow(&json!(self)))));
+        }
+        Ok(injection)
     }
 
-    /// Waits for the proof that the fault took effect.
-    pub async fn prove_effect(&mut self) {
-        self.effect = self.fault.took_effect(&self.fault_context).await;
+    /// The targets that the fault hits, without the other side of a partition.
+    pub fn own_targets(&self) -> Option<&Targets> {
+        self.kind().targets()
     }
 
-    /// Heals the fault without waiting for the proof. Use this while another fault is active, because that fault may
-    /// hide the recovery.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
-    pub async fn heal_unproven(&self) -> Result<(), Error> {
-        self.fault.disturbance().heal(self.fault_context.cluster.as_ref()).await?;
-        self.fault_context.journal.healed(self.id)
+    /// All targets that the fault names, including the other side of a network partition.
+    pub fn targets(&self) -> impl Iterator<Item = &Target> {
+        self.own_targets().into_iter().chain(self.kind().other_side()).flat_map(|targets| &targets.0)
     }
 
-    /// Waits for the proof that the fault is healed.
-    pub async fn prove_healing(&self) -> Proof {
-        self.fault.is_healed(&self.fault_context).await
-    }
-}
-
-/// Lets an experiment keep faults of different types in one list.
-#[async_trait]
-impl Fault for Box<dyn Fault> {
-    fn disturbance(&self) -> Arc<dyn Disturbance> {
-        self.as_ref().disturbance()
+    /// The workloads that the fault names.
+    pub fn workloads(&self) -> Vec<&str> {
+        self.targets().filter_map(Target::workload).chain(self.kind().workloads()).collect()
     }
 
-    async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
-        self.as_ref().check(fault_context).await
+    /// The targets whose pods the fault hits, directly or through their nodes.
+    pub fn pods(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.properties().hits != Hits::Workloads)
     }
 
-    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        self.as_mut().act(fault_context).await
+    /// Like [`Self::pods`], but mutable.
+    pub fn pods_mut(&mut self) -> Option<&mut Targets> {
+        self.pods()?;
+        self.targets_mut()
     }
 
-    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.as_ref().took_effect(fault_context).await
+    /// The targets whose nodes the fault hits.
+    pub fn nodes(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.properties().hits == Hits::Nodes)
     }
 
-    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.as_ref().is_healed(fault_context).await
+    /// The targets that the fault hits as whole workloads.
+    pub fn whole_workloads(&self) -> Option<&Targets> {
+        self.own_targets().filter(|_| self.properties().hits == Hits::Workloads)
+    }
+
+    /// Whether the API server may be unreachable during the fault.
+    pub fn is_api_outage(&self) -> bool {
+        self.properties().effect == Effect::ApiDown
+    }
+
+    pub fn is_node_outage(&self) -> bool {
+        self.nodes().is_some() && matches!(self.properties().effect, Effect::Down | Effect::Silent)
+    }
+
+    pub fn is_load(&self) -> bool {
+        matches!(self.properties().effect, Effect::HighLoad | Effect::ModerateLoad | Effect::LowLoad)
+    }
+
+    /// Whether the fault keeps the main process of its pods from running.
+    pub fn suspends(&self) -> bool {
+        self.properties().suspends
+    }
+
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::DamageFiles(_))
+    }
+
+    /// Whether one pod cannot have both faults at once.
+    pub fn excludes(&self, other: &Self) -> bool {
+        (self.suspends() && other.suspends()) || matches!((self, other), (Self::SkewClock(_), Self::SkewClock(_)))
     }
 }

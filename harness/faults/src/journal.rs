@@ -1,6 +1,5 @@
 //! The fault journal: records each fault and its cluster on disk before injection, so that another process can heal it.
 
-use crate::disturbance::Disturbance;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use parking_lot::Mutex;
@@ -16,6 +15,20 @@ use std::path::{Path, PathBuf};
 pub(crate) enum Entry {
     Begun { id: u64, cluster: String, disturbance: Value },
     Healed { id: u64 },
+}
+
+/// A disturbance that can be written to the journal and read back. Only the list in `catalog.rs` implements this trait.
+/// A disturbance that is missing from that list could not be healed by another process, and so it does not compile.
+#[diagnostic::on_unimplemented(note = "add `{Self}` to the list in harness/faults/src/catalog.rs")]
+pub trait Listed {
+    /// The kind of disturbance, in the journal and in the ids of faults.
+    fn kind(&self) -> &'static str;
+
+    /// The disturbance's kind and fields, as the journal records them.
+    ///
+    /// # Errors
+    /// A field cannot be written as JSON.
+    fn to_json(&self) -> serde_json::Result<Value>;
 }
 
 /// One run's journal.
@@ -49,7 +62,7 @@ impl Journal {
     ///
     /// # Errors
     /// The entry could not be written, so the fault must not be injected.
-    pub fn begin(&self, cluster: &str, disturbance: &dyn Disturbance) -> Result<u64, Error> {
+    pub fn begin(&self, cluster: &str, disturbance: &dyn Listed) -> Result<u64, Error> {
         let json = disturbance.to_json().with_context(|| self.cannot_write())?;
         let mut state = self.state.lock();
         let id = state.next_id;

@@ -1,49 +1,35 @@
-//! Faults: how each is injected, proven and healed.
+//! Faults: what an experiment can name, and how it is injected, proven and healed.
 //!
-//! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
-//! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
-//! - [`fault`]: injecting, proving and healing
-//! - [`crash`], [`drain`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`truncate`], [`replace`],
-//!   [`release`], [`upgrade`], [`load`], [`database_migration`], [`full_volume`], [`renewal`], [`pause`],
-//!   [`member_files`], [`cron_job`], [`stress`], [`skew`]: the faults
-//! - [`followed`]: repeats the injection of `stress` and `skew`, so that they also hit new processes
-//! - [`wipe`]: describes the deletion of a store's data, which the backup scenarios inject themselves
-//! - [`rollout_history`]: the revisions that Deployments can roll back to
-//! - `paths`, `dialling`, `successors`: the connections used to prove network faults
+//! - [`kinds`]: one file for each kind of fault; [`kind`]: the trait that they implement; `fault`: the table of them
+//! - [`target`], [`victims`]: the pods that a fault hits, as a file names them and on a cluster; [`pods`]: their ids
+//! - [`disturbance`]: what a fault does to a cluster; `catalog`: the list of them; `injected`: their life cycle
+//! - [`journal`]: written before each injection; [`open_faults`]: reads it, and heals what is left
+//! - [`procedures`]: the disturbances of the scenarios that are no experiments
+//! - [`traffic`]: faults of the network; [`paths`], `dialling`, `successors`: the connections that prove them
+//! - `followed`: repeats an injection, so that it also hits new processes
+//! - [`autoscaler`], [`rollout_history`]: what loads and bad releases act on
 
-pub mod api_outage;
+pub mod autoscaler;
 mod catalog;
-pub mod crash;
-pub mod cron_job;
-pub mod database_migration;
-pub mod deny;
 mod dialling;
 pub mod disturbance;
-pub mod drain;
-pub mod fault;
-pub mod followed;
-pub mod full_volume;
+mod fault;
+mod followed;
+mod injected;
 pub mod journal;
-pub mod load;
-pub mod member_files;
+pub mod kind;
+pub mod kinds;
 pub mod open_faults;
-pub mod outage;
 pub mod paths;
-pub mod pause;
-pub mod release;
-pub mod renewal;
-pub mod replace;
+pub mod pods;
+pub mod procedures;
 pub mod rollout_history;
-pub mod skew;
-pub mod stress;
 mod successors;
-pub mod test_changes;
+pub mod target;
 pub mod traffic;
-pub mod truncate;
-pub mod upgrade;
-pub mod volumes;
-pub mod wipe;
+pub mod victims;
 
 pub use disturbance::Disturbance;
-pub use fault::{Fault, Injected, inject};
+pub use fault::Fault;
+pub use injected::Injected;
 pub use journal::Journal;

@@ -1,8 +1,7 @@
 //! Reads from a journal which faults are not yet healed, and heals them without the scenario that injected them.
 
-use crate::catalog;
-use crate::disturbance::Disturbance;
 use crate::journal::{Entry, Journal};
+use crate::{Disturbance, catalog};
 use gauntlet_cluster::Cluster;
 use gauntlet_findings::Error;
 use std::collections::BTreeMap;
@@ -10,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// A disturbance that was begun and not yet healed.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Open {
     pub id: u64,
     pub cluster: String,
@@ -18,7 +17,6 @@ pub struct Open {
 }
 
 /// The contents of a journal in which some lines may be damaged.
-#[derive(Debug)]
 pub struct ReadableJournal {
     /// The faults that are not yet healed, latest first, which is the order in which to heal them.
     pub open: Vec<Open>,
@@ -92,12 +90,12 @@ fn damaged_line(path: &Path, number: usize) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::drain::NodeDrained;
+    use crate::kinds::drain::Cordon;
     use std::fs::OpenOptions;
     use std::io::Write;
 
-    fn drain(node: &str) -> NodeDrained {
-        NodeDrained { node: node.into() }
+    fn drain(node: &str) -> Cordon {
+        Cordon::new(node)
     }
 
     #[test]
@@ -148,7 +146,7 @@ mod tests {
             let ReadableJournal { open, damaged } = readable(&journal).unwrap();
             assert_eq!(open.len(), 2);
             assert_eq!(damaged, [damaged_line(&path, 2)]);
-            assert_eq!(still_open(&journal).unwrap_err(), damaged_line(&path, 2));
+            assert_eq!(still_open(&journal).err(), Some(damaged_line(&path, 2)));
         }
     }
 }

@@ -2,7 +2,7 @@
 //! *party* is a source or destination of the disturbed traffic. A *path* is a connection that is tried as a proof.
 
 use crate::paths::{Path, Target, runs};
-use crate::replace::PodId;
+use crate::pods::PodId;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Party, identity};
 use gauntlet_cluster::view::Snapshot;

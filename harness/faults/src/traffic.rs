@@ -5,28 +5,28 @@
 //! dropped packets. A fault that refuses connections is proven in the same way, except that the connections must be
 //! refused during it. Faults that only degrade traffic are proven by their packet counters.
 
-use crate::dialling;
-use crate::disturbance::Disturbance;
-use crate::fault::{Fault, FaultContext};
+use crate::disturbance::{FaultContext, Proven, recorded};
 use crate::paths::{
     AnsweredAfterHealing, Connections, ConnectionsDelayed, NothingDelayed, PacketsDropped, Path, connections, describe,
     paths, unanswered,
 };
 use crate::successors::{current_paths, is_any_deleted, new_pods};
+use crate::victims::Victim;
+use crate::{Disturbance, dialling};
 use async_trait::async_trait;
-use gauntlet_cluster::Cluster;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Counters, DialOutcome, Effect, Party, TrafficFault, identity};
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{Cluster, not_yet};
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::words::count;
 use gauntlet_findings::{Error, Finding, findings};
-use gauntlet_model::Capability;
-use gauntlet_recording::Proof;
 use gauntlet_recording::interval::Impact;
 use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 findings! {
@@ -50,43 +50,35 @@ const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
 const MAX_DIALS: usize = 40;
 
 /// A partition, a refusal, a reset, a loss or a delay.
+#[derive(Serialize, Deserialize)]
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
     /// The parties whose connections prove the fault, if they differ from the fault's own parties.
+    #[serde(skip)]
     probe_parties: Option<(Vec<Party>, Party)>,
-    /// The connections that got a response before the fault.
-    paths: Vec<Path>,
-    /// The state of the cluster before the fault.
-    before: Snapshot,
     /// Two lists of workloads: those whose new pods join the `from` side, and those whose new pods join the `to` side.
+    #[serde(skip)]
     followed: (Vec<WorkloadRef>, Vec<WorkloadRef>),
-}
-
-/// A partition between `from` and `to`; see [`TrafficFault`] for what its parts mean.
-pub struct NetworkPartition;
-
-impl NetworkPartition {
-    pub const NEEDS: Capability = Capability::ShapeNetwork;
-
-    /// Partitions all traffic between the parties, in both directions.
-    pub fn between(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
-        DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Partition })
-    }
+    /// The connections that got a response before the fault, and the state of the cluster then.
+    #[serde(skip)]
+    before: OnceLock<(Vec<Path>, Snapshot)>,
 }
 
 impl DisturbTraffic {
-    pub const NEEDS: Capability = Capability::ShapeNetwork;
-
     pub fn new(fault: TrafficFault) -> Self {
         Self {
             id: format!("traffic-{:016x}", rand::random::<u64>()),
             fault,
             probe_parties: None,
-            paths: vec![],
-            before: Snapshot::default(),
+            before: OnceLock::new(),
             followed: (vec![], vec![]),
         }
+    }
+
+    /// Drops all traffic between the parties, in both directions.
+    pub fn partition(from: Vec<Party>, to: Vec<Party>) -> Self {
+        Self::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Partition })
     }
 
     /// Proves the fault with connections between these parties. Use this when the fault's own parties are address
@@ -121,78 +113,56 @@ impl DisturbTraffic {
         }
     }
 
-    async fn effect(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Finding, Finding> {
+    async fn effect(&self, ctx: &FaultContext, paths: &[Path]) -> Proven {
         let connections = connections(paths)?;
         match self.fault.effect {
             Effect::Partition => {
-                dialling::silent(fault_context, paths).await?;
-                Ok(ConnectionsPartitioned {
-                    connections,
-                    dropped: self.counters_with_drops(fault_context).await?.dropped,
-                }
-                .into())
+                dialling::silent(ctx, paths).await?;
+                Ok(ConnectionsPartitioned { connections, dropped: self.counters_with_drops(ctx).await?.dropped }.into())
             }
             Effect::Refuse | Effect::Reset => {
                 let are_refused = self.fault.effect == Effect::Refuse;
                 if are_refused {
-                    dialling::refused(fault_context, paths).await?;
+                    dialling::refused(ctx, paths).await?;
                 }
-                let rejected = self.dial_until_dropped(fault_context, paths).await?.dropped;
+                let rejected = self.dial_until_dropped(ctx, paths).await?.dropped;
                 Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
             Effect::Loss { .. } => {
-                let Counters { dropped, seen, .. } = self.dial_until_dropped(fault_context, paths).await?;
+                let Counters { dropped, seen, .. } = self.dial_until_dropped(ctx, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
             Effect::Delay { ms } => {
                 let shortest = Duration::from_millis(ms.into());
-                let packets = self.delays(fault_context, paths, shortest).await?;
+                let packets = self.delays(ctx, paths, shortest).await?;
                 Ok(ConnectionsDelayed { connections, us: micros(shortest), packets }.into())
             }
         }
     }
 
-    /// Proves the fault's effect. If the proof fails and one of its pods was deleted meanwhile, for example by another
-    /// fault, the proof is repeated once with the current pods.
-    async fn effect_on_current_pods(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        let first = self.effect(fault_context, &self.paths).await;
-        if first.is_ok() || !is_any_deleted(&self.paths, &self.before, &fault_context.view.snapshot()) {
-            return first;
-        }
-        self.effect(fault_context, &self.current_paths(fault_context).await?).await
-    }
-
     /// Waits until pods run at both ends of some path.
-    async fn current_paths(&self, fault_context: &FaultContext) -> Result<Vec<Path>, Finding> {
-        let find_paths = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
-        let progress = fault_context.progress.as_ref();
-        Ok(fault_context.view.wait_for(BOTH_SIDES, REPLACED_WITHIN, progress, find_paths).await?)
-    }
-
-    async fn prove_recovery(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        connections(&self.paths)?;
-        self.current_paths(fault_context).await?;
-        let current = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
-        let answered = dialling::all_answered(fault_context, &current, FLOWS_WITHIN).await?;
-        Ok(AnsweredAfterHealing { connections: connections(&answered)? }.into())
+    async fn current_paths(&self, ctx: &FaultContext) -> Result<Vec<Path>, Finding> {
+        let (paths, before) = recorded(&self.before)?;
+        let find_paths = |now: &Snapshot| at_least_one(current_paths(paths, before, now));
+        Ok(ctx.watch(BOTH_SIDES, REPLACED_WITHIN, find_paths).await?)
     }
 
     /// Generates traffic until packets are dropped.
-    async fn dial_until_dropped(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Counters, Finding> {
+    async fn dial_until_dropped(&self, ctx: &FaultContext, paths: &[Path]) -> Result<Counters, Finding> {
         for _ in 0..MAX_DIALS {
-            dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
-            if let Ok(counters) = self.counters_with_drops(fault_context).await {
+            dialling::dial_all(ctx, paths, dialling::ANSWERS_WITHIN).await;
+            if let Ok(counters) = self.counters_with_drops(ctx).await {
                 return Ok(counters);
             }
         }
-        self.counters_with_drops(fault_context).await
+        self.counters_with_drops(ctx).await
     }
 
     /// Checks that the delay is in effect: no path may respond in much less time than the `delay`. The time is measured
     /// in the source pod. Returns the number of delayed packets.
-    async fn delays(&self, fault_context: &FaultContext, paths: &[Path], delay: Duration) -> Result<u64, Finding> {
+    async fn delays(&self, ctx: &FaultContext, paths: &[Path], delay: Duration) -> Result<u64, Finding> {
         let within = delay.min(dialling::SILENT_FOR) * 3 / 4;
-        for (path, outcome) in paths.iter().zip(dialling::dial_all(fault_context, paths, within).await) {
+        for (path, outcome) in paths.iter().zip(dialling::dial_all(ctx, paths, within).await) {
             if outcome? != DialOutcome::Timeout {
                 return Err(path.still_answered(Some(within)));
             }
@@ -201,23 +171,23 @@ impl DisturbTraffic {
         // packets that the fault has seen instead.
         let is_short = delay < dialling::ANSWERS_WITHIN;
         if is_short {
-            dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
+            dialling::dial_all(ctx, paths, dialling::ANSWERS_WITHIN).await;
         }
-        let counters = self.counters(fault_context).await?;
+        let counters = self.counters(ctx).await?;
         match if is_short { counters.delayed } else { counters.seen } {
             0 => Err(NothingDelayed { of: counters.seen }.into()),
             delayed => Ok(delayed),
         }
     }
 
-    async fn counters(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
-        let counters = async { fault_context.cluster.traffic()?.counters(&self.id).await };
+    async fn counters(&self, ctx: &FaultContext) -> Result<Counters, Finding> {
+        let counters = async { ctx.cluster.traffic()?.counters(&self.id).await };
         counters.await.map_err(Finding::from)
     }
 
     /// The counters, or an error if no packet was dropped.
-    async fn counters_with_drops(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
-        let counters = self.counters(fault_context).await?;
+    async fn counters_with_drops(&self, ctx: &FaultContext) -> Result<Counters, Finding> {
+        let counters = self.counters(ctx).await?;
         match counters.dropped {
             0 => Err(PacketsDropped { dropped: 0, of: counters.seen }.into()),
             _ => Ok(counters),
@@ -225,50 +195,56 @@ impl DisturbTraffic {
     }
 }
 
-fn at_least_one(paths: Vec<Path>) -> Result<Vec<Path>, String> {
-    if paths.is_empty() { Err("one side has no running pod with a port".to_owned()) } else { Ok(paths) }
+fn at_least_one(paths: Vec<Path>) -> Result<Vec<Path>, NotYet> {
+    if paths.is_empty() { Err(not_yet!("one side has no running pod with a port")) } else { Ok(paths) }
 }
 
 #[async_trait]
-impl Fault for DisturbTraffic {
-    fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(TrafficDisturbed { id: self.id.clone(), fault: self.fault.clone() })
+impl Disturbance for DisturbTraffic {
+    fn description(&self) -> String {
+        let TrafficFault { from, to, both_ways, ports, effect } = &self.fault;
+        let from = parties(from);
+        let to = parties(to);
+        let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
+        describe_effect(&format!("{ends}{}", on_ports(ports)), *effect)
     }
 
-    async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        fault_context.view.complete().await;
-        let fault = self.with_new_pods(&fault_context.view.snapshot());
+    async fn inject(&self, ctx: &FaultContext) -> Result<(), Error> {
+        ctx.view.complete().await;
+        let fault = self.with_new_pods(&ctx.view.snapshot());
         let probed = self.probed();
         // Another fault may have just deleted a pod at one end of the traffic. If no new pod starts, the proof reports
         // that no connection got a response.
         let find_paths = |now: &Snapshot| at_least_one(paths(now, &probed));
-        let _ =
-            fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), find_paths).await;
-        self.before = fault_context.view.snapshot();
-        self.paths = dialling::answered(fault_context, paths(&self.before, &probed)).await;
-        fault_context.cluster.traffic()?.disturb(&self.id, &fault).await
+        let _ = ctx.watch(BOTH_SIDES, FLOWS_WITHIN, find_paths).await;
+        let before = ctx.view.snapshot();
+        let answered = dialling::answered(ctx, paths(&before, &probed)).await;
+        self.before.get_or_init(|| (answered, before));
+        ctx.cluster.traffic()?.disturb(&self.id, &fault).await
     }
 
-    async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.effect_on_current_pods(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+    /// Proves the fault's effect. If the proof fails and one of its pods was deleted meanwhile, for example by another
+    /// fault, the proof is repeated once with the current pods.
+    async fn took_effect(&self, ctx: &FaultContext) -> Proven {
+        let (paths, before) = recorded(&self.before)?;
+        let first = self.effect(ctx, paths).await;
+        if first.is_ok() || !is_any_deleted(paths, before, &ctx.view.snapshot()) {
+            return first;
+        }
+        self.effect(ctx, &self.current_paths(ctx).await?).await
     }
 
-    async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.prove_recovery(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
+        cluster.traffic()?.restore(&self.id).await
     }
-}
 
-/// Some or all traffic between the parties is dropped.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct TrafficDisturbed {
-    pub id: String,
-    pub fault: TrafficFault,
-}
-
-#[async_trait]
-impl Disturbance for TrafficDisturbed {
-    fn name() -> &'static str {
-        "traffic"
+    async fn is_healed(&self, ctx: &FaultContext) -> Proven {
+        let (paths, before) = recorded(&self.before)?;
+        connections(paths)?;
+        self.current_paths(ctx).await?;
+        let current = |now: &Snapshot| at_least_one(current_paths(paths, before, now));
+        let answered = dialling::all_answered(ctx, &current, FLOWS_WITHIN).await?;
+        Ok(AnsweredAfterHealing { connections: connections(&answered)? }.into())
     }
 
     /// Only the pods on the `from` side count as affected by the fault.
@@ -286,18 +262,6 @@ impl Disturbance for TrafficDisturbed {
         } else {
             Impact::Impaired
         })
-    }
-
-    fn description(&self) -> String {
-        let TrafficFault { from, to, both_ways, ports, effect } = &self.fault;
-        let from = parties(from);
-        let to = parties(to);
-        let ends = if *both_ways { format!("between {from} and {to}") } else { format!("from {from} to {to}") };
-        describe_effect(&format!("{ends}{}", on_ports(ports)), *effect)
-    }
-
-    async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        cluster.traffic()?.restore(&self.id).await
     }
 }
 
@@ -323,4 +287,9 @@ fn on_ports(ports: &[u16]) -> String {
         [port] => format!(" on port {port}"),
         _ => format!(" on ports {}", ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")),
     }
+}
+
+/// The pods of these victims.
+pub(crate) fn pods_of(victims: &[Victim]) -> Vec<Party> {
+    victims.iter().map(|victim| Party::pod(&victim.workload.namespace, victim.pod.name_any())).collect()
 }

@@ -3,7 +3,7 @@
 use crate::check_kinds;
 use gauntlet_findings::findings;
 use gauntlet_findings::words::list;
-use serde::{Deserialize, Serialize};
+use gauntlet_model::contract::store_settings::NameNotCovered;
 
 check_kinds! {
     pub NAMES_COVERED = "names-covered", "certificates of {subject} cover the host names that clients use";
@@ -13,27 +13,6 @@ findings! {
     pub NamesNotCovered { certificates: Vec<NameNotCovered> } = "names-not-covered"
         => names_not_covered(certificates)
         => "{finding}";
-}
-
-/// A server whose certificate does not cover the name that clients use.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NameNotCovered {
-    /// The server's pod or address.
-    pub server: String,
-    pub name: String,
-    /// The names that the certificate has instead.
-    pub covers: Vec<String>,
-}
-
-impl NameNotCovered {
-    /// `presented` holds the names in the certificate, as rustls formats them: for example, `DnsName("nats.shop.svc")`.
-    pub fn new(server: &str, name: &str, presented: &[String]) -> Self {
-        let plain = |presented: &String| {
-            let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));
-            inner.unwrap_or(presented).trim_matches('"').to_owned()
-        };
-        Self { server: server.to_owned(), name: name.to_owned(), covers: presented.iter().map(plain).collect() }
-    }
 }
 
 fn names_not_covered(certificates: &[NameNotCovered]) -> String {

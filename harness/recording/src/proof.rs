@@ -34,6 +34,12 @@ impl Proof {
     }
 }
 
+impl From<Result<Finding, Finding>> for Proof {
+    fn from(observed: Result<Finding, Finding>) -> Self {
+        observed.map_or_else(Self::Missing, Self::Shown)
+    }
+}
+
 impl fmt::Display for Proof {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self::Shown(finding) | Self::Missing(finding)) = self;

@@ -1,7 +1,7 @@
 //! The status of a store with replicas: its members with role, position and health, and the settings that decide
 //! durability. Every kind of store reports in this form, so all stores share the same checks.
 
-use crate::certificate_names::NameNotCovered;
+use gauntlet_model::contract::store_settings::NameNotCovered;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;

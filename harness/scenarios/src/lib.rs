@@ -4,7 +4,7 @@
 //! - [`experiments`]: faults under load, written as files; [`clients`]: that load
 //! - [`inspections`]: the scenarios that only look at a deployment
 //! - [`backups`]: round trips of backups; [`network`]: connectivity between pods
-//! - [`causes`]: what led to a failure
+//! - [`causes`]: what led to a failure; `replication`: whether the replicas of stores are in sync
 //!
 //! No scenario has code for a particular system under test. All such details come from the system's contract
 //! (`system.yaml`).
@@ -16,6 +16,7 @@ pub mod experiments;
 pub mod inspections;
 pub mod network;
 pub mod registry;
+mod replication;
 
 #[cfg(test)]
 mod mutants;

@@ -114,7 +114,6 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::with_tests(&tests),
-        confirm_stores: gauntlet_stores::stores::CONFIRMATION,
         run: id,
         rerun,
         expected: arguments.expect_digest.clone().unwrap_or_default(),

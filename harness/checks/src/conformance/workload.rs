@@ -12,7 +12,7 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::workload::{Security, WorkloadEntry};
 use gauntlet_recording::check::{Check, CheckResult, Subject};
 use gauntlet_recording::check_kinds;
-use gauntlet_recording::property::{ABSENT, Compared, PropertyDifference, or_absent};
+use gauntlet_recording::property::{ABSENT, Compared, PropertyDifference};
 use serde_json::Value;
 
 check_kinds! {

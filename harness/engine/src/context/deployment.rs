@@ -1,37 +1,28 @@
 //! What a scenario can read about the deployment and its cluster.
 
-use crate::confirmed::{Confirmed, Unusable};
 use crate::connections::Connections;
 use crate::release::{Release, UnservedResource};
+use futures::future::BoxFuture;
 use gauntlet_checks::startup::symptoms::Symptoms;
-use gauntlet_cluster::poll::{TimedOut, poll_until};
+use gauntlet_cluster::live::{LiveContext, Releases};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
-use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_cluster::{Access, Cluster, Progress};
+use gauntlet_cluster::view::Snapshot;
 use gauntlet_findings::Error;
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_manifests::undeclared::UndeclaredPort;
-use gauntlet_manifests::workload::Workload;
-use gauntlet_model::Contract;
 use gauntlet_model::connections::Graph;
-use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
+use gauntlet_stores::confirmed::{Confirmed, Unusable};
 use serde_json::Value;
-use std::fmt::Display;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 use tokio::sync::OnceCell;
 
 /// The context of code that reads the contract, the releases and the cluster.
 #[derive(Clone)]
 pub struct DeploymentContext {
-    pub(crate) contract: Arc<Contract>,
-    pub(crate) overlay: String,
-    /// All workloads of the deployment, including those that the manifests do not create directly.
-    pub workloads: Arc<[WorkloadRef]>,
-    /// The deployment's Services, as clients reach them.
-    pub endpoints: Arc<[Endpoint]>,
+    pub(crate) live: LiveContext,
     /// Endpoints to which clients send no requests, because no controller has published an address for their host name.
     pub endpoints_without_address: Arc<[Endpoint]>,
     /// The release that is deployed when the plan begins.
@@ -41,71 +32,49 @@ pub struct DeploymentContext {
     /// Replaces `release` once set: either the next release after an upgrade, or the same release with the workloads
     /// that controllers created later.
     pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
-    pub(crate) cluster: Arc<dyn Cluster>,
-    pub(crate) view: Arc<View>,
-    pub(crate) progress: Arc<dyn Progress>,
     pub(crate) connections: Arc<Connections>,
     /// The result of probing the stores that were inferred from the manifests. It is set once per cluster, by the first
     /// scenario that may use those stores.
     pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
 }
 
+impl Deref for DeploymentContext {
+    type Target = LiveContext;
+
+    fn deref(&self) -> &LiveContext {
+        &self.live
+    }
+}
+
+/// The release with which a plan begins, and the one that has replaced it.
+pub(crate) struct Succession {
+    pub first: Arc<Release>,
+    pub later: Arc<OnceLock<Arc<Release>>>,
+}
+
+impl Releases for Succession {
+    fn applied(&self) -> &[Value] {
+        &self.later.get().unwrap_or(&self.first).objects
+    }
+
+    fn deployed(&self) -> &[Value] {
+        &self.later.get().unwrap_or(&self.first).deployed
+    }
+
+    fn rendered(&self) -> BoxFuture<'_, Result<&[Value], Error>> {
+        Box::pin(async { Ok(&self.first.system.render().await?.objects[..]) })
+    }
+
+    fn later_workloads(&self) -> Option<Arc<[WorkloadRef]>> {
+        Some(self.later.get()?.workloads_of_scenarios())
+    }
+}
+
 impl DeploymentContext {
-    /// The contract, resolved for the run's overlay.
-    pub fn overlay_contract(&self) -> OverlayContract<'_> {
-        let overlay = self.contract.overlays.get_key_value(&self.overlay);
-        // The run was planned with this overlay, so the contract must contain it.
-        let (overlay_name, overlay) = overlay.expect("the overlay of the run is in its contract");
-        OverlayContract { contract: &self.contract, overlay_name, overlay }
-    }
-
-    /// Whether the contract marks the promise as unconfirmed. The results of such a promise do not affect the verdict.
-    pub fn is_unconfirmed(&self, promise: &str) -> bool {
-        self.contract.is_unconfirmed(promise)
-    }
-
     /// The inferred stores that are left out of [`Self::overlay_contract`], because clients cannot use them on this
     /// cluster.
     pub fn unusable_stores(&self) -> &[(Store, Unusable)] {
         self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
-    }
-
-    /// The cluster, for operations that the Kubernetes API does not offer.
-    pub fn cluster(&self) -> &dyn Cluster {
-        self.cluster.as_ref()
-    }
-
-    /// The client of the Kubernetes API.
-    pub fn access(&self) -> &Access {
-        self.cluster.access()
-    }
-
-    /// The watch cache of the cluster's objects.
-    pub fn view(&self) -> &View {
-        &self.view
-    }
-
-    /// The receiver of progress reports during waits.
-    pub fn progress(&self) -> &dyn Progress {
-        self.progress.as_ref()
-    }
-
-    /// Polls every half second for a condition that cannot be watched, and reports the current state as progress. Use
-    /// [`View::until`] for conditions that can be watched.
-    ///
-    /// # Errors
-    /// `within` elapsed; the error has the last observed state.
-    pub async fn poll_until<T, E, F>(
-        &self,
-        what: &str,
-        within: Duration,
-        look: impl FnMut() -> F + Send,
-    ) -> Result<T, TimedOut<E>>
-    where
-        E: Display + Send,
-        F: Future<Output = Result<T, E>> + Send,
-    {
-        poll_until(self.progress(), what, within, look).await
     }
 
     /// Returns the graph of which workload calls which. It combines the calls that the workloads' configuration
@@ -135,33 +104,9 @@ impl DeploymentContext {
         self.next.as_ref().ok_or_else(|| Error::harness("there is no release to upgrade to"))
     }
 
-    /// The objects of the running deployment as they were applied, plus the objects that operators created for them.
-    pub fn deployed_objects(&self) -> &[Value] {
-        &self.deployed_release().deployed
-    }
-
-    /// Whether an operator created this workload, as opposed to the manifests.
-    pub fn is_created(&self, workload: &Workload<'_>) -> bool {
-        !self.deployed_release().objects.contains(&workload.manifest.object)
-    }
-
-    /// The deployed objects as rendered from the manifests, before stubs replace images and arguments.
-    ///
-    /// # Errors
-    /// The manifests do not render.
-    pub async fn rendered_objects(&self) -> Result<&[Value], Error> {
-        Ok(&self.release.system.render().await?.objects)
-    }
-
     /// Custom resources that were not deployed because their CRD is missing.
     pub fn left_out(&self) -> &[Value] {
         &self.release.system.left_out
-    }
-
-    /// Returns the workloads of the release that is deployed now. Unlike [`Self::workloads`], the result reflects an
-    /// upgrade during the current plan.
-    pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
-        self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
     }
 
     /// Returns the workloads that must be up in the steady state. Jobs that are allowed to keep running after startup

@@ -1,9 +1,9 @@
 //! The contexts of a scenario. Each one dereferences to the previous one in this list. A function should take the first
 //! context that is sufficient.
 //!
-//! 1. [`DeploymentContext`] reads the contract, the releases and the cluster.
+//! 1. [`DeploymentContext`] reads the releases, and as a `LiveContext` the contract and the cluster.
 //! 2. [`ResultContext`] also records results and notes.
-//! 3. [`InspectionContext`] also provides names for Gauntlet's own pods, and the observations of background checks.
+//! 3. [`InspectionContext`] also provides the observations of background checks.
 //! 4. [`ScenarioContext`] also injects faults and rolls out releases.
 //!
 //! These modules add methods to [`ScenarioContext`]:
@@ -19,6 +19,7 @@ mod releases;
 pub(crate) mod results;
 
 pub use deployment::DeploymentContext;
+pub(crate) use deployment::Succession;
 pub use inspection::InspectionContext;
 pub use results::ResultContext;
 
@@ -26,7 +27,7 @@ use crate::bus::Emitter;
 use crate::release::Release;
 use crate::startup::StartupFailure;
 use gauntlet_cluster::Provider;
-use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_findings::Error;
 use gauntlet_recording::event::Phase;
 use gauntlet_recording::timeline::Action;
@@ -68,9 +69,13 @@ impl ScenarioContext {
     /// as undisturbed and no faults have been injected.
     pub(crate) fn for_subject(&self, subject: usize) -> Self {
         let mut ctx = self.clone();
-        ctx.deployed_mut().release = self.deployed_release().clone();
-        ctx.deployed_mut().workloads = self.current_workloads();
-        ctx.inspection.subject = subject;
+        let deployed = ctx.deployed_mut();
+        deployed.release = self.deployed_release().clone();
+        deployed.live.releases = Arc::new(Succession { first: deployed.release.clone(), later: self.upgraded.clone() });
+        deployed.live.workloads = self.current_workloads();
+        if subject > 0 {
+            deployed.live.slug = format!("{}-s{}", self.slug, subject + 1);
+        }
         ctx.inspection.faults.is_disturbed = Arc::default();
         ctx.inspection.faults.injected = Arc::default();
         ctx

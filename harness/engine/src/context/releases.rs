@@ -15,7 +15,7 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::prerequisites;
 use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_faults::upgrade::Upgrade;
+use gauntlet_faults::kind::PreparedRelease;
 use gauntlet_findings::Error;
 use gauntlet_manifests::sync;
 use gauntlet_recording::{Check, CheckResult};
@@ -32,8 +32,8 @@ impl ScenarioContext {
     #[must_use]
     pub fn before_release(&self) -> Self {
         let mut ctx = self.clone();
-        ctx.deployed_mut().contract = self.release.system.contract.clone();
-        ctx.deployed_mut().overlay = self.release.system.overlay.clone();
+        ctx.deployed_mut().live.contract = self.release.system.contract.clone();
+        ctx.deployed_mut().live.overlay = self.release.system.overlay.clone();
         ctx
     }
 
@@ -99,20 +99,20 @@ impl ScenarioContext {
             .any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
     }
 
-    /// Returns a fault that rolls out `release` phase by phase. `release` may be the one that is already deployed.
+    /// Says how to roll out `release` phase by phase. `release` may be the one that is already deployed.
     /// Charts go through `helm upgrade`; other objects are applied together with the objects in `extra_objects`.
     /// [`Self::check_release`] records the outcome.
-    pub fn upgrade_to(&self, release: &Arc<Release>, extra_objects: Vec<Value>) -> Upgrade {
+    pub fn upgrade_to(&self, release: &Arc<Release>, extra_objects: Vec<Value>) -> PreparedRelease {
         self.rollout(release, Step::Upgrade, extra_objects)
     }
 
-    /// As [`Self::upgrade_to`], but the fault runs `helm rollback`, to undo one upgrade and return to the deployed
+    /// As [`Self::upgrade_to`], but with `helm rollback`, to undo one upgrade and return to the deployed
     /// release.
-    pub fn helm_rollback(&self) -> Upgrade {
+    pub fn helm_rollback(&self) -> PreparedRelease {
         self.rollout(self.deployed_release(), Step::Rollback, vec![])
     }
 
-    fn rollout(&self, release: &Arc<Release>, step: Step, extra_objects: Vec<Value>) -> Upgrade {
+    fn rollout(&self, release: &Arc<Release>, step: Step, extra_objects: Vec<Value>) -> PreparedRelease {
         let parts = (self.clone(), release.clone(), extra_objects);
         let roll_out = move || {
             let (ctx, release, extra_objects) = parts.clone();
@@ -123,11 +123,11 @@ impl ScenarioContext {
                 };
                 let has_succeeded = ended.is_ok();
                 *ctx.rolled_out.lock() = Some(ended);
-                Ok::<bool, Error>(has_succeeded)
+                has_succeeded
             };
             work.boxed()
         };
-        Upgrade::new(Box::new(roll_out), release.workloads.to_vec())
+        PreparedRelease { apply: Box::new(roll_out), workloads: release.workloads.to_vec() }
     }
 
     async fn roll_out_phases(&self, release: &Release, extra_objects: Vec<Value>) -> Result<Release, StartupFailure> {

@@ -9,9 +9,9 @@ mod timeouts;
 
 pub(crate) use late_rules::LateRules;
 
-use crate::bus::now_us;
 use gauntlet_checks::grading::limits;
 use gauntlet_checks::grading::pressure::{Reading, Readings};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::{Access, Cluster, ready};
 use gauntlet_findings::finding::RELIEF;
 use gauntlet_findings::words::list;

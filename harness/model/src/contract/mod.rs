@@ -42,6 +42,7 @@ mod schema;
 pub mod section;
 pub mod series;
 pub mod store;
+pub mod store_settings;
 pub mod tokens;
 pub mod workload;
 

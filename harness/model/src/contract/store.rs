@@ -1,13 +1,13 @@
 //! Data stores, how clients reach them, and the steps that restore them.
 
 use super::reference::{OverlayFilter, Ref};
+use super::store_settings::StoreSettings;
 use crate::credentials::{self, Granted};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_manifests::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
-use std::any::Any;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -182,8 +182,8 @@ pub struct StoreKind {
     /// Whether the store's endpoints are separate servers, such as Sentinels, that listen on their own port and tell
     /// clients which member to use.
     pub is_indirect: bool,
-    /// The driver with its settings, which only scenarios use.
-    pub driver: Option<Arc<dyn Any + Send + Sync>>,
+    /// The kind as it is written, from which the driver follows.
+    pub settings: Option<StoreSettings>,
 }
 
 /// A question about a member's state.

@@ -4,7 +4,7 @@ use super::names as files;
 use super::take::{self, Target};
 use crate::backups::steps;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::truncate::TruncateFile;
+use gauntlet_faults::procedures::truncate::TruncateFile;
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_recording::dataset::damage::Damage;

@@ -3,7 +3,6 @@
 //! rounds: the first deletes the data with the store's own commands, and the second destroys the store's volumes.
 
 use super::comparison::{DATA_RESTORED, Restored, is_restored};
-use super::dataset::TestDataset;
 use super::incomplete::{attempt, incomplete, named_like_backups};
 use super::procedure::{Backups, Round};
 use super::records;
@@ -11,9 +10,8 @@ use super::section::Backup;
 use super::settling::settled;
 use super::steps;
 use super::take::{self, BACKUP_JOB, Target};
-use super::wipe::Wipe;
-use crate::clients::checks::SERVED_AFTER_FAULT;
-use crate::clients::{Client, ClientsStalled, Fleet, Load, checks};
+use crate::clients::checks::{self, SERVED_AFTER_FAULT};
+use crate::clients::{Client, ClientsStalled, Fleet, Load};
 use async_trait::async_trait;
 use gauntlet_checks::backup_survival::Listing;
 use gauntlet_checks::input::Read;
@@ -21,7 +19,8 @@ use gauntlet_checks::step::StepResult;
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_cluster::volumes;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::volumes::LoseVolumes;
+use gauntlet_faults::procedures::volumes::LoseVolumes;
+use gauntlet_faults::procedures::wipe::Wipe;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
@@ -29,6 +28,7 @@ use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::dataset::comparison::DatasetCompared;
 use gauntlet_recording::inventory::backed_up::OtherBackup;
 use gauntlet_recording::{Check, CheckKind, Control, Metric, Proof, check_kinds, names};
+use gauntlet_stores::dataset::TestDataset;
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::inventory::{self, READ_WITHIN};
 use serde_json::Value;
@@ -165,7 +165,7 @@ impl<'a> Backups<'a> for Documented<'a> {
     }
 
     async fn take_without_servers(&self, _: &Store, check: &Check) -> Result<bool, Error> {
-        let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug())).await?;
+        let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug)).await?;
         let left = named_like_backups(&self.target.patterns(), &entries);
         let result = incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
         let has_failed_safely = !result.is_failed();
@@ -259,7 +259,7 @@ impl<'a> Documented<'a> {
         }
         let expected = dataset.read().await?;
         ctx.note(format!("acknowledged before the backup: {}", expected.summary()));
-        let job = format!("gauntlet-{}-{}", ctx.slug(), loss.word());
+        let job = format!("gauntlet-{}-{}", ctx.slug, loss.word());
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
             take::remark_on_delays(ctx, target.namespace(), &job).await;
@@ -295,7 +295,7 @@ impl<'a> Documented<'a> {
     /// Returns whether the new backup is complete.
     async fn take_newer(&self) -> Result<bool, Error> {
         let Self { ctx, target, .. } = *self;
-        let job = format!("gauntlet-{}-newer", ctx.slug());
+        let job = format!("gauntlet-{}-newer", ctx.slug);
         let ended = take::run(ctx, target, &job, take::job(ctx, target, &job).await?).await?;
         Ok(self.check_taken(ended.as_ref()).await?.is_some())
     }
@@ -317,7 +317,7 @@ impl<'a> Documented<'a> {
     async fn lose_data(&self, control: &Control) -> Result<bool, Error> {
         let Self { ctx, target, dataset, .. } = *self;
         let lost = if self.loss == Loss::Deletion {
-            ctx.with_fault(Wipe { store: target.store.name.value.clone(), dataset }, control, async { Ok(()) }).await?
+            ctx.with_fault(Wipe::new(ctx, target.store), control, async { Ok(()) }).await?
         } else {
             let name = &target.store.workload.value;
             let replicas = volumes::replicas(ctx.access(), target.namespace(), name).await?;

@@ -7,7 +7,7 @@
 //! - `documented`: tests a backup that is listed under the contract's `backups`; [`section`]: the format of that list;
 //!   [`scenario`], `kinds`: the scenario that runs this test for each kind of store
 //! - [`take`]: runs the Job of a documented backup and lists its files; [`names`]: the timestamps in their names
-//! - [`dataset`]: the test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
+//! - [`settling`]: waits until restored data is final
 //! - `damaged`: restores from damaged files, which must fail
 //! - `incomplete`: a Job that cannot save everything, which must fail
 //! - [`steps`]: runs the steps of a documented restore; [`job_end`]: waits for the end of a Job
@@ -16,7 +16,6 @@ mod archive;
 mod bucket;
 pub mod comparison;
 mod damaged;
-pub mod dataset;
 mod documented;
 mod incomplete;
 pub mod job_end;
@@ -30,7 +29,6 @@ pub mod section;
 pub mod settling;
 pub mod steps;
 pub mod take;
-pub mod wipe;
 
 pub use kinds::OF_STORES;
 pub use observed::{BackupJobs, active_backups, suspend_schedules};

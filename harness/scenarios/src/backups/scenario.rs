@@ -2,7 +2,6 @@
 //! the common [procedure](crate::backups::procedure), and then tries to restore damaged backups.
 
 use super::damaged::restore_damaged;
-use super::dataset::TestDataset;
 use super::documented::Documented;
 use super::procedure;
 use super::section::Backup;
@@ -15,6 +14,7 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::section::Section;
 use gauntlet_recording::dataset::damage::Damage;
 use gauntlet_recording::{Info, Subject};
+use gauntlet_stores::dataset::TestDataset;
 use gauntlet_stores::driver;
 
 findings! {

@@ -1,10 +1,10 @@
 //! Decides when the data read after a restore is final: the store has settled, and two reads agree.
 
-use super::dataset::TestDataset;
 use gauntlet_checks::input::Read;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::dataset::comparison::DatasetComparison;
+use gauntlet_stores::dataset::TestDataset;
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 

@@ -75,7 +75,7 @@ pub async fn restore(
             RestoreStep::AwaitReady { workload } => procedure.await_ready(workload).await,
             RestoreStep::RerunJob { job } => procedure.rerun(job).await,
             RestoreStep::RunJob { from, env } => {
-                procedure.run_job(&format!("gauntlet-{}-{part}-{number}", ctx.slug()), from, env).await
+                procedure.run_job(&format!("gauntlet-{}-{part}-{number}", ctx.slug), from, env).await
             }
         };
         match taken {

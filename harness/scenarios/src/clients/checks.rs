@@ -4,12 +4,12 @@
 
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
-use super::now_us;
 use gauntlet_checks::answers::{Answers, LATE_US};
 use gauntlet_checks::input::{self, LoadClient, LoadControl};
 use gauntlet_checks::jobs_done::JobsDone;
 use gauntlet_checks::judge::JOBS_DONE;
 pub use gauntlet_checks::kinds::SERVICE_ANSWERS;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::duration::micros;

@@ -67,7 +67,7 @@ impl<'a> ComponentPod<'a> {
         mut containers: Vec<Value>,
         readiness: Value,
     ) -> Result<Self, Error> {
-        let name = format!("gauntlet-{}", ctx.slug());
+        let name = format!("gauntlet-{}", ctx.slug);
         let mut volumes =
             vec![json!({"name": "settings", "configMap": {"name": name}}), json!({"name": "tmp", "emptyDir": {}})];
         let mut mounts = vec![

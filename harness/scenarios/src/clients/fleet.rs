@@ -7,12 +7,12 @@ use super::tool::ToolPod;
 use super::{admission, environment, own, pods, record_hosts};
 use futures::future::try_join_all;
 use gauntlet_checks::{CheckInput, Checked};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::tokens::Signer;
 use gauntlet_engine::InspectionContext;
-use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::error::WithContext;
@@ -135,7 +135,7 @@ impl<'a> Fleet<'a> {
             addresses: addresses(ctx, &endpoints).await?,
             endpoints,
             tokens: valid_tokens(ctx).await?,
-            ..Session::new(&format!("{}-{part}", ctx.slug()), load, ctx.seed)
+            ..Session::new(&format!("{}-{part}", ctx.slug), load, ctx.seed)
         };
         let mut fleet = Self {
             ctx,

@@ -1,8 +1,9 @@
 //! Takes an inventory of every store before and after an experiment, to check that the application's own data survives.
 
+use crate::clients::Fleet;
 use crate::clients::judgement::{is_cache, may_lose_all};
-use crate::clients::{Fleet, now_us};
 use futures::future::join_all;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Outcome;
 use gauntlet_model::Situation;

@@ -23,7 +23,6 @@ pub mod redundancy;
 mod start;
 
 pub use fleet::{Fleet, Histories, SERVED, SERVED_WITHIN};
-pub use gauntlet_engine::bus::now_us;
 pub use gauntlet_stores::clients::{
     Client, Load, admission, client, environment, inferred, own, pods, record_hosts, tool,
 };

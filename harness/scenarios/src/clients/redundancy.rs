@@ -3,6 +3,7 @@
 
 use super::fleet::Survey;
 use super::{Client, Fleet};
+use crate::replication;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use gauntlet_checks::status::{Condition, REDUNDANCY_RETURNS};
@@ -108,7 +109,9 @@ impl Fleet<'_> {
             self.ctx.record(check.skipped(Resized { before: survey.members, now: members.pods().len() }));
         } else if !copies_before.is_empty() {
             let within = replicated::rejoins_within(contract, store);
-            return Some(question.judge(expect(check, Condition::Copies(copies_before), within)).await);
+            return Some(
+                replication::judge(self.ctx, question, expect(check, Condition::Copies(copies_before), within)).await,
+            );
         }
         None
     }

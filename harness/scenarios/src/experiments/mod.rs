@@ -1,16 +1,16 @@
 //! Experiments: faults under load, and the scenarios that are made of them.
 //!
 //! - [`schedule`]: the data model of faults with their targets and times; [`experiment`]: runs a schedule under load
-//! - [`fault`]: the table of all faults; `recorder`: keeps the recording, and asks the checks
+//! - `recorder`: keeps the recording, and asks the checks
 //! - [`built_in`]: the scenarios that are files in `scenarios/experiments`
 //! - [`custom`]: the tests of a user; `matching`: compares what they observe with what they expect
 //! - [`search`]: generates random schedules, and shrinks those that cause a failure
 //! - `calls`: which workloads call which; [`eviction`]: empties a node
 //!
-//! Helpers that faults and samplers share, by topic:
+//! Helpers that actions and samplers share, by topic:
 //! - [`replacement`]: the differences between two releases
 //! - [`drain`]: quorums and PDBs; `placement`: the nodes whose loss costs most
-//! - [`certificate`]: the certificates in Secrets, and the ports that present them
+//! - [`certificate`]: the ports that present certificates, and how those are renewed
 //! - [`autoscaler`]: HorizontalPodAutoscalers under load
 
 pub mod autoscaler;
@@ -21,7 +21,6 @@ pub mod custom;
 pub mod drain;
 pub mod eviction;
 pub mod experiment;
-pub mod fault;
 mod long_running_pods;
 mod matching;
 mod placement;

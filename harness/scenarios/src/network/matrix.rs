@@ -5,16 +5,16 @@
 use super::declared::Declared;
 use super::judgement::Judgement;
 use super::members::Members;
-use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
 use super::predictions::{Prediction, Predictions};
 use super::probes::MatrixProbePlan;
 use super::sweeps::{self, ProbeRequests, Sweep};
-use super::targets;
+use super::{parties, targets};
 use crate::clients::admission;
+use crate::replication::check_replication;
 use gauntlet_cluster::probe::Target;
 use gauntlet_engine::{Scenario, ScenarioContext};
-use gauntlet_faults::deny::{Canary, DenyIngress};
+use gauntlet_faults::procedures::deny::{Canary, DenyIngress};
 use gauntlet_findings::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::error::WithContext;
@@ -24,8 +24,7 @@ use gauntlet_model::connections::policies::Policies;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::network::{Expected, Network, Protocol};
 use gauntlet_recording::event::Phase;
-use gauntlet_recording::{Control, Info, Metric, Unit, names};
-use gauntlet_stores::driver::watch::check_replication;
+use gauntlet_recording::{Control, Info, Metric, Proof, Unit, names};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{Api, ListParams};
@@ -160,7 +159,7 @@ impl Trial<'_> {
     async fn run(&self) -> Result<(), Error> {
         let Self { ctx, probe_plan, policies, predictions, .. } = *self;
         let canary = self.canary()?;
-        let control: Control = canary.is_answered(ctx.fault_context()).await.into();
+        let control: Control = Proof::from(canary.is_answered(ctx.fault_context()).await).into();
         let controls = probe_plan.controls(&self.judged);
         let before = self.probe("before", &controls, PROBE_TIMEOUT).await;
 

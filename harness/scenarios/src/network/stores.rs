@@ -2,11 +2,11 @@
 //! other.
 
 use gauntlet_engine::ScenarioContext;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_manifests::container::Container;
 use gauntlet_manifests::workload::container_ports;
 use gauntlet_manifests::{self as manifests, Manifests, replacement};
 use gauntlet_model::contract::store::Store;
+use gauntlet_stores::confirmed::Unusable;
 use gauntlet_stores::driver;
 use std::collections::BTreeSet;
 

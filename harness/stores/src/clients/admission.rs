@@ -4,8 +4,8 @@ use super::client::Client;
 use super::{inferred, pods};
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::endpoint::Endpoint;
@@ -19,7 +19,7 @@ use std::time::Duration;
 ///
 /// # Errors
 /// Policies could not be read or created.
-pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut endpoints: Vec<Endpoint>) -> Result<(), Error> {
+pub async fn admit(ctx: &LiveContext, clients: &[Client<'_>], mut endpoints: Vec<Endpoint>) -> Result<(), Error> {
     if clients.iter().filter_map(Client::store).any(|store| store.is_inferred() || !store.proxies.is_empty()) {
         endpoints.extend(inferred::targets(ctx.overlay_contract(), ctx.deployed_objects()));
     }
@@ -32,7 +32,7 @@ pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut endpoint
 }
 
 /// All NetworkPolicies of the cluster except Gauntlet's.
-async fn policies(ctx: &InspectionContext) -> Result<Vec<Value>, Error> {
+async fn policies(ctx: &LiveContext) -> Result<Vec<Value>, Error> {
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
     let not_from_gauntlet = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
     let list = api.list(&not_from_gauntlet).await.with_context(|| "cannot list network policies")?;
@@ -44,7 +44,7 @@ async fn policies(ctx: &InspectionContext) -> Result<Vec<Value>, Error> {
 ///
 /// # Errors
 /// The policies could not be deleted.
-pub async fn remove_policies(ctx: &InspectionContext) -> Result<(), Error> {
+pub async fn remove_policies(ctx: &LiveContext) -> Result<(), Error> {
     let doing = || "cannot remove the policies of earlier clients";
     let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());

@@ -1,7 +1,7 @@
 //! Supports clients of *inferred* stores, which Gauntlet found in the manifests and which no contract lists. Reads the
 //! servers' current settings from the cluster, and lists the pods that NetworkPolicies must let the clients reach.
 
-use gauntlet_engine::DeploymentContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::container::Container;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// The store's pods in the running release, newest first.
-pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
+pub fn pods(ctx: &LiveContext, store: &Store) -> Vec<Arc<Pod>> {
     let snapshot = ctx.view().snapshot();
     let namespace = namespace(ctx.overlay_contract(), store);
     let workloads = ctx.workloads.iter().filter(|workload| {
@@ -45,7 +45,7 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 ///
 /// # Errors
 /// The objects cannot be read from the cluster.
-pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Vec<Manifest>, Error> {
+pub async fn live_manifests(ctx: &LiveContext, store: &Store) -> Result<Vec<Manifest>, Error> {
     let client = &ctx.access().client;
     let namespace = namespace(ctx.overlay_contract(), store);
     let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);

@@ -1,8 +1,8 @@
 //! Builds the pod for a client program that the user has written. An init container copies the agent into the user's
 //! container, where the agent starts the user's program.
 
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::{agent_pod, apply};
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::endpoint::Endpoint;
@@ -46,7 +46,7 @@ pub fn spec(deployment: OverlayContract<'_>, client: &OwnClient, agent_image: &s
 ///
 /// # Errors
 /// A required Secret or ConfigMap does not exist or cannot be read.
-pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec<Value>, Error> {
+pub async fn settings(ctx: &LiveContext, client: &OwnClient) -> Result<Vec<Value>, Error> {
     let namespace = namespace(ctx.overlay_contract(), client);
     let spec = client.pod_spec();
     let mut copies = Vec::new();
@@ -67,7 +67,7 @@ pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec
 }
 
 /// The pods of the client's workload, to which NetworkPolicies must admit the client.
-pub fn targets(ctx: &InspectionContext, client: &OwnClient) -> Vec<Endpoint> {
+pub fn targets(ctx: &LiveContext, client: &OwnClient) -> Vec<Endpoint> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
     let namespace = namespace(ctx.overlay_contract(), client);

@@ -2,7 +2,7 @@
 //! writes and reads data through the application's API. It never sends a request to a host outside the deployment.
 
 use super::environment::variable_of;
-use gauntlet_engine::DeploymentContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, suggest};
 use gauntlet_manifests::dns;
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 ///
 /// # Errors
 /// A host belongs neither to a Service of the deployment nor to an endpoint.
-pub async fn hosts(ctx: &DeploymentContext, records: &Records) -> Result<Vec<Endpoint>, Error> {
+pub async fn hosts(ctx: &LiveContext, records: &Records) -> Result<Vec<Endpoint>, Error> {
     let mut hosts: Vec<Endpoint> = Vec::new();
     for host in records.requests().map(|request| request.host()) {
         if hosts.iter().all(|known| known.name != host) {
@@ -28,7 +28,7 @@ pub async fn hosts(ctx: &DeploymentContext, records: &Records) -> Result<Vec<End
     Ok(hosts)
 }
 
-async fn resolve(ctx: &DeploymentContext, host: &str) -> Result<Endpoint, Error> {
+async fn resolve(ctx: &LiveContext, host: &str) -> Result<Endpoint, Error> {
     if let Some(outside) = ctx
         .endpoints
         .iter()
@@ -87,7 +87,7 @@ fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a st
 /// # Errors
 /// A Secret cannot be read, or lacks its key.
 pub async fn credentials(
-    ctx: &DeploymentContext,
+    ctx: &LiveContext,
     records: &Records,
     namespace: &str,
 ) -> Result<BTreeMap<String, String>, Error> {

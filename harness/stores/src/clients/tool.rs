@@ -6,10 +6,10 @@ use super::{admission, own, pods, record_hosts};
 use gauntlet_cluster::access::unless_missing;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ownership, ready};
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_model::contract::store::Store;
@@ -24,7 +24,7 @@ const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
 /// A running pod of the agent.
 pub struct ToolPod<'a> {
-    ctx: &'a InspectionContext,
+    ctx: &'a LiveContext,
     namespace: String,
     name: String,
 }
@@ -34,7 +34,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn client(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
+    pub async fn client(ctx: &'a LiveContext, client: &Client<'a>) -> Result<Self, Error> {
         admission::admit(ctx, std::slice::from_ref(client), vec![]).await?;
         Self::find_or_start(ctx, client).await
     }
@@ -43,13 +43,13 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn without_credentials(ctx: &'a InspectionContext, store: &Store) -> Result<Self, Error> {
+    pub async fn without_credentials(ctx: &'a LiveContext, store: &Store) -> Result<Self, Error> {
         admission::admit(ctx, &[Client::Store(store)], vec![]).await?;
         Self::find_or_start(ctx, &Client::Services).await
     }
 
     /// Returns the pod of a client, and starts one unless a pod with the system's current Secrets is running.
-    pub async fn find_or_start(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
+    pub async fn find_or_start(ctx: &'a LiveContext, client: &Client<'a>) -> Result<Self, Error> {
         let mut objects = secrets(ctx, client).await?;
         objects.push(pods::pod(
             ctx.overlay_contract(),
@@ -72,8 +72,8 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The pod does not start.
-    pub async fn on_node(ctx: &'a InspectionContext, node: &str) -> Result<Self, Error> {
-        let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug()));
+    pub async fn on_node(ctx: &'a LiveContext, node: &str) -> Result<Self, Error> {
+        let namespace = ownership::name(&ctx.run, &format!("{}-tool", ctx.slug));
         let name = "gauntlet-node-probe";
         let mut container = agent_pod::container("agent", ctx.cluster().agent_image());
         container["args"] = json!(["idle"]);
@@ -145,7 +145,7 @@ impl<'a> ToolPod<'a> {
 }
 
 /// The Secrets that a client needs: its credentials, and copies of the system's Secrets.
-async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
+async fn secrets(ctx: &LiveContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
     let mut objects = match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {
             let credentials = crate::credentials::current(ctx, store).await?;

@@ -17,7 +17,7 @@ mod sources;
 pub use given::Given;
 pub use sources::Sources;
 
-use gauntlet_engine::ResultContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::Store;
 use gauntlet_model::credentials::ClientCredentials;
@@ -27,7 +27,7 @@ use gauntlet_model::credentials::ClientCredentials;
 ///
 /// # Errors
 /// The settings cannot be read.
-pub async fn current(ctx: &ResultContext, store: &Store) -> Result<ClientCredentials, Error> {
+pub async fn current(ctx: &LiveContext, store: &Store) -> Result<ClientCredentials, Error> {
     let Some((inferred, granted)) =
         store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.credentials.as_ref()?)))
     else {

@@ -1,6 +1,6 @@
 //! The credentials that a contract supplies for stores.
 
-use gauntlet_engine::ResultContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_model::contract::model::ManifestName;
@@ -62,7 +62,7 @@ pub fn line(workload: &str) -> String {
 }
 
 /// The contract's credentials for a workload, with the values that their Secrets have now.
-pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Credentials>, Error> {
+pub(super) async fn read(ctx: &LiveContext, workload: &str) -> Result<Vec<Credentials>, Error> {
     let deployment = ctx.overlay_contract();
     let namespace = deployment.workload(workload).map_or("default", |entry| entry.namespace.as_str());
     let entries: Vec<&StoreCredentials> =
@@ -85,7 +85,7 @@ pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Cred
     Ok(credential_sets)
 }
 
-async fn value(ctx: &ResultContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
+async fn value(ctx: &LiveContext, namespace: &str, name: &str, key: &str) -> Result<String, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let secret =
         api.get(name).await.with_context(|| format!("cannot read {namespace}/{name}, which `credentials` names"))?;

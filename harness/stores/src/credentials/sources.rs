@@ -4,12 +4,12 @@
 use super::cli::{self, Cli};
 use super::given::{Given, Relation};
 use super::{candidates, section};
+use crate::driver;
 use crate::driver::credentials::CredentialRules;
-use crate::driver::{self};
 use futures::future::join_all;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::ready;
-use gauntlet_engine::ResultContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::container::Container;
@@ -41,7 +41,7 @@ printf '\0command\0'; tr '\0' ' ' < /proc/1/cmdline"#;
 
 /// The places in which credentials for one server may be.
 pub struct Sources<'a> {
-    ctx: &'a ResultContext,
+    ctx: &'a LiveContext,
     rules: &'a dyn CredentialRules,
     /// The credentials to try first: the contract's, and those that the server was set up with.
     first: Vec<Credentials>,
@@ -65,12 +65,7 @@ impl<'a> Sources<'a> {
     ///
     /// # Errors
     /// The objects cannot be read from the cluster.
-    pub async fn read(
-        ctx: &'a ResultContext,
-        store: &'a Store,
-        workload: &str,
-        container: &str,
-    ) -> Result<Self, Error> {
+    pub async fn read(ctx: &'a LiveContext, store: &'a Store, workload: &str, container: &str) -> Result<Self, Error> {
         let first = section::read(ctx, workload).await?;
         let mut sources = Self { ctx, rules: driver::for_store(store).credentials(), first, containers: vec![] };
         let objects = live_objects(ctx).await?;
@@ -167,7 +162,7 @@ impl Running {
         Self { namespace: pod.namespace.to_owned(), pod: pod.name.to_owned(), container, paths }
     }
 
-    async fn add_files(self, ctx: &ResultContext, settings: &mut Given) {
+    async fn add_files(self, ctx: &LiveContext, settings: &mut Given) {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let mut command = vec!["sh", "-c", READ_SCRIPT, "sh"];
         command.extend(self.paths.iter().map(String::as_str));
@@ -179,7 +174,7 @@ impl Running {
 }
 
 /// One pod of each workload, by the workload's name.
-fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
+fn newest_pods(ctx: &LiveContext) -> Vec<(&str, Manifest)> {
     let snapshot = ctx.view().snapshot();
     let newest = ctx.overlay_contract().workloads().filter_map(|workload| {
         let pods = ready::pods_of(workload, &snapshot);
@@ -190,7 +185,7 @@ fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
 }
 
 /// The deployed objects, with the Secrets and ConfigMaps that the cluster has now.
-async fn live_objects(ctx: &ResultContext) -> Result<Vec<Manifest>, Error> {
+async fn live_objects(ctx: &LiveContext) -> Result<Vec<Manifest>, Error> {
     let mut objects = ctx.deployed_objects().to_vec();
     objects.retain(|object| object["kind"] != "Secret" && object["kind"] != "ConfigMap");
     let namespaces: BTreeSet<&str> =

@@ -2,8 +2,8 @@
 
 use super::addresses;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::ready;
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::{Part, Store};
 use gauntlet_model::contract::workload::WorkloadEntry;
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// The members of one store.
 #[derive(Clone, Copy)]
 pub struct Members<'a> {
-    pub ctx: &'a InspectionContext,
+    pub ctx: &'a LiveContext,
     pub store: &'a Store,
     /// The store's first workload.
     pub workload: &'a WorkloadEntry,
@@ -25,7 +25,7 @@ pub struct Members<'a> {
 impl<'a> Members<'a> {
     /// # Errors
     /// The store has no workload in this overlay.
-    pub fn new(ctx: &'a InspectionContext, store: &'a Store) -> Result<Self, Error> {
+    pub fn new(ctx: &'a LiveContext, store: &'a Store) -> Result<Self, Error> {
         let workload = ctx.overlay_contract().workload(&store.workload.value);
         let workload = workload.ok_or_else(|| Error::harness(format!("{} has no workload", store.name.value)))?;
         Ok(Self { ctx, store, workload })

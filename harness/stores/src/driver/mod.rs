@@ -9,7 +9,6 @@
 //! - [`tolerance`]: the downtime and data loss that a fault may cause
 //! - [`replicated`]: the status of the members, for stores with replicas; [`watch`]: waits for a condition on that
 //!   status
-//! - [`placement`]: whether a store with shards can fail over without a node
 //! - [`restore`]: restoring a store's dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
 
@@ -17,7 +16,6 @@ pub mod addresses;
 pub mod client;
 pub mod credentials;
 pub mod members;
-pub mod placement;
 pub mod proxies;
 pub mod recognition;
 pub mod replicated;
@@ -39,16 +37,15 @@ use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::store::{Store, StoreKind};
+use gauntlet_model::contract::store_settings::{Etcd, StoreSettings};
 use replicated::Replicated;
 use setting::Setting;
-use std::any::Any;
-use std::sync::Arc;
 use std::time::Duration;
 use survey::Survey;
 use test_data::TestData;
 
 /// One kind of store, with the settings that the contract gives under `kind`.
-pub trait Driver: Any + Send + Sync {
+pub trait Driver: Send + Sync {
     /// The name of this store's module in the agent's `stores` directory.
     fn protocol(&self) -> &'static str;
 
@@ -150,11 +147,23 @@ pub trait Driver: Any + Send + Sync {
     }
 }
 
-/// Wraps a driver as the `kind` of a store.
-pub fn bind(driver: impl Driver) -> StoreKind {
-    let kind = driver.kind();
-    let driver: Box<dyn Driver> = Box::new(driver);
-    StoreKind { driver: Some(Arc::new(driver)), ..kind }
+fn driver(settings: &StoreSettings) -> &dyn Driver {
+    match settings {
+        StoreSettings::RedisCluster(driver) => driver,
+        StoreSettings::Redis(driver) => driver,
+        StoreSettings::RedisSentinel(driver) => driver,
+        StoreSettings::Postgres(driver) => driver,
+        StoreSettings::NatsJetstream(driver) => driver,
+        StoreSettings::CoreNats(driver) => driver,
+        StoreSettings::Etcd => &Etcd,
+        StoreSettings::Mysql(driver) => driver,
+    }
+}
+
+/// The `kind` of a store with these settings.
+pub fn bind(settings: StoreSettings) -> StoreKind {
+    let kind = driver(&settings).kind();
+    StoreKind { settings: Some(settings), ..kind }
 }
 
 /// The driver of a store.
@@ -163,18 +172,7 @@ pub fn bind(driver: impl Driver) -> StoreKind {
 /// If the store has no driver. That is a bug: the contract's parser must be given [`crate::stores::SECTION`], which
 /// attaches a driver to each store.
 pub fn for_store(store: &Store) -> &dyn Driver {
-    let driver = store.kind.driver.as_ref().and_then(|driver| driver.downcast_ref::<Box<dyn Driver>>());
-    driver.expect("contracts are read with the section of the drivers").as_ref()
-}
-
-/// The driver of a store, if it is of this kind.
-pub fn downcast<D: Driver>(store: &Store) -> Option<&D> {
-    (for_store(store) as &dyn Any).downcast_ref()
-}
-
-/// Whether a store is of this kind.
-pub fn is<D: Driver>(store: &Store) -> bool {
-    downcast::<D>(store).is_some()
+    driver(store.kind.settings.as_ref().expect("contracts are read with the section of the drivers"))
 }
 
 /// Whether the store keeps any data. A broker may only forward messages.

@@ -3,8 +3,8 @@
 use super::members::Members;
 use super::recognition::{TOO_FEW_VOTERS, consensus};
 use super::{addresses, tolerance};
+use crate::confirmed::Unusable;
 use async_trait::async_trait;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::candidate::Redundancy;

@@ -3,13 +3,11 @@
 
 use super::members::Members;
 use super::replicated::{self, Detail, Election, Question, RunningClients};
-use gauntlet_checks::status::{Condition, REPLICAS_IN_SYNC, State, StatusCheck};
-use gauntlet_engine::InspectionContext;
-use gauntlet_engine::bus::now_us;
+use gauntlet_checks::status::{Condition, State, StatusCheck};
+use gauntlet_cluster::clock::now_us;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
-use gauntlet_model::Situation;
-use gauntlet_model::contract::store::Store;
 use gauntlet_recording::status::{Sample, Status};
 use gauntlet_recording::{Check, CheckKind, Subject};
 use parking_lot::Mutex;
@@ -78,49 +76,13 @@ impl<'a> Question<'a> {
         let _ = self.members.ctx.poll_until(&what, timeout, poll).await;
         expected.into_inner()
     }
-
-    /// Waits for the condition within its limit, records the results, and returns whether it was met.
-    pub async fn judge(self, expected: StatusCheck) -> bool {
-        let timeout = Duration::from_micros(expected.limit_us);
-        record(self.members.ctx, self.wait(expected, timeout).await)
-    }
-
-    /// Waits until the store has one primary with all its replicas. Records a result only if that does not happen.
-    pub async fn is_replicating(self, promise: &str) -> bool {
-        let check = self.check(REPLICAS_IN_SYNC, promise).when(Situation::NoFault);
-        self.judge(expect(check, Condition::Replicating, IN_SYNC_WITHIN)).await
-    }
-}
-
-/// Saves the samples of a wait, records its results, and returns whether its condition was met.
-pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
-    let is_met = sampled.decide().state == State::Met;
-    ctx.check_input(sampled);
-    is_met
-}
-
-/// Checks that the replicas of every store with a primary are in sync. Otherwise the store is not in its steady state,
-/// even if its pods are ready.
-///
-/// # Errors
-/// Such a store has no workload.
-pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
-    let deployment = ctx.overlay_contract();
-    // Without a failover objective, replication is expected only of members that were seen to replicate.
-    let should_replicate = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
-    for store in replicated::stores(deployment, |election| election != Election::ByMembers) {
-        if should_replicate(store) && !store.cli.is_empty() {
-            Question::new(Members::new(ctx, store)?).is_replicating(replicated::promise(deployment, store)).await;
-        }
-    }
-    Ok(())
 }
 
 /// The primaries of all stores whose members do not vote.
 ///
 /// # Errors
 /// Such a store has no workload.
-pub async fn primaries(ctx: &InspectionContext) -> Result<Vec<String>, Error> {
+pub async fn primaries(ctx: &LiveContext) -> Result<Vec<String>, Error> {
     let mut primaries = Vec::new();
     for store in replicated::stores(ctx.overlay_contract(), |election| election != Election::ByMembers) {
         primaries.extend(Question::new(Members::new(ctx, store)?).status().await.primaries());

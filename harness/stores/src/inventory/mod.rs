@@ -7,7 +7,7 @@ pub mod section;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::driver;
-use gauntlet_engine::InspectionContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::inventory::Inventory;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub const WITH_SAMPLES: [&str; 2] = ["inventory", "--samples"];
 ///
 /// # Errors
 /// The pod does not start, the store does not answer `within` the time, or it refuses.
-pub async fn read(ctx: &InspectionContext, store: &Store, within: Duration) -> Result<Inventory, String> {
+pub async fn read(ctx: &LiveContext, store: &Store, within: Duration) -> Result<Inventory, String> {
     ask(ctx, store, &["inventory"], within).await
 }
 
@@ -30,11 +30,11 @@ pub async fn read(ctx: &InspectionContext, store: &Store, within: Duration) -> R
 ///
 /// # Errors
 /// As [`read`].
-pub async fn read_with_samples(ctx: &InspectionContext, store: &Store) -> Result<Inventory, String> {
+pub async fn read_with_samples(ctx: &LiveContext, store: &Store) -> Result<Inventory, String> {
     ask(ctx, store, &WITH_SAMPLES, READ_WITHIN).await
 }
 
-async fn ask(ctx: &InspectionContext, store: &Store, args: &[&str], within: Duration) -> Result<Inventory, String> {
+async fn ask(ctx: &LiveContext, store: &Store, args: &[&str], within: Duration) -> Result<Inventory, String> {
     let pod = ToolPod::client(ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
     parse(&pod.exec_read_only(&[&["store", driver::for_store(store).protocol()], args].concat(), within).await?)
 }

@@ -5,8 +5,9 @@ use super::candidates::{ANSWERS_WITHIN, STARTS_WITHIN, is_manager};
 use crate::clients::inferred;
 use crate::clients::tool::ToolPod;
 use crate::credentials::{Sources, section};
+use crate::driver::survey::Server;
 use crate::driver::{self, Members, addresses};
-use gauntlet_engine::InspectionContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::contract::store::Store;
 use gauntlet_model::credentials::{Candidates, Granted};
@@ -47,7 +48,7 @@ impl fmt::Display for LoginFailure {
 /// Returns the candidate with the credentials that have the most permissions, and with a `cli` (the command that
 /// queries the server) that uses them. The credentials may be read-only, which is enough for a replica. The inner error
 /// means that the server accepted no login.
-pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
+pub async fn log_in(ctx: &LiveContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
     let container = candidate.inferred.as_ref().map_or("", |inferred| &inferred.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
     let tool_pod = ToolPod::without_credentials(ctx, candidate).await?;
@@ -68,15 +69,24 @@ pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result
             return Ok(Err(with_credentials_hint(NoCredentials { answer: why }.into(), candidate)));
         }
     };
-    if granted.client.tls.is_some() {
-        ctx.remark(CertificateNotVerified { workload: candidate.workload.value.clone() });
-    }
+
     with_cli(ctx, candidate, &sources, granted).await.map(Ok)
+}
+
+/// A remark for each workload whose servers the clients reach through TLS.
+pub fn unverified_certificates(servers: &[Server]) -> Vec<Finding> {
+    let uses_tls = |store: &&Store| {
+        let granted = store.inferred.as_ref().and_then(|inferred| inferred.credentials.as_ref());
+        granted.is_some_and(|granted| granted.client.tls.is_some())
+    };
+    let stores = servers.iter().map(|server| &server.store).filter(uses_tls);
+    let workloads: BTreeSet<String> = stores.map(|store| store.workload.value.clone()).collect();
+    workloads.into_iter().map(|workload| CertificateNotVerified { workload }.into()).collect()
 }
 
 /// Runs the agent in `tool_pod`, where it tries each of the credentials on one server of the candidate.
 async fn try_credentials(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     tool_pod: &ToolPod<'_>,
     candidate: &Store,
     to_try: &Candidates,
@@ -98,7 +108,7 @@ async fn try_credentials(
 /// Stores the `granted` credentials in the candidate, and sets its `cli` to the first of the driver's commands that
 /// works. If none works, keeps the first command, so that later queries report its error.
 async fn with_cli(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     candidate: &Store,
     sources: &Sources<'_>,
     granted: Granted,

@@ -4,11 +4,11 @@
 
 use super::section::SECTION;
 use crate::clients::inferred;
+use crate::confirmed::Unusable;
 use crate::driver;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::has_stub;
-use gauntlet_engine::ResultContext;
-use gauntlet_engine::confirmed::Unusable;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::words::list;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::workload::Workload;
@@ -53,7 +53,7 @@ pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
 }
 
 /// The contract, extended with a store and a workload for each candidate.
-pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
+pub(super) fn all(ctx: &LiveContext) -> Result<Contract, Error> {
     let planned = ctx.overlay_contract();
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
@@ -80,7 +80,7 @@ pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
 }
 
 fn add<'a>(
-    ctx: &ResultContext,
+    ctx: &LiveContext,
     contract: &mut Contract,
     mut candidate: Store,
     workload: &Workload<'a>,
@@ -101,22 +101,22 @@ fn add<'a>(
 }
 
 /// The contract's stores, and the candidates that these manifests suggest.
-fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
+fn recognised(ctx: &LiveContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
     let mut contract = ctx.overlay_contract().contract.clone();
     infer_stores(&mut contract, manifests, &[SECTION]).map_err(|problems| Error::harness(problems.to_string()))?;
     Ok(contract.stores)
 }
 
 /// The host from which a candidate replicates, according to its manifests.
-pub(super) fn followed_host(ctx: &ResultContext, candidate: &Store) -> Option<String> {
+pub(super) fn followed_host(ctx: &LiveContext, candidate: &Store) -> Option<String> {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let (host, _) = driver::for_store(candidate).needs(&inferred::server(&manifests, candidate)?)?.follows?;
     Some(host)
 }
 
-/// Reports servers that run in an operator's transient pods, which belong to no workload.
-pub(super) fn remark_on_transient(ctx: &ResultContext) {
+/// A remark on the servers that run in an operator's transient pods, which belong to no workload.
+pub(super) fn transient_servers(ctx: &LiveContext) -> Option<Finding> {
     let namespaces = &ctx.overlay_contract().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
@@ -129,13 +129,11 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
     };
     let snapshot = ctx.view().snapshot();
     let pods: Vec<String> = snapshot.pods.iter().filter(|pod| is_server(pod)).map(|pod| pod.name_any()).collect();
-    if !pods.is_empty() {
-        ctx.remark(TransientServers { pods });
-    }
+    if pods.is_empty() { None } else { Some(TransientServers { pods }.into()) }
 }
 
 /// Checks that the candidate's server runs on the cluster, and returns the candidate with its live settings.
-pub(super) async fn running(ctx: &ResultContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
+pub(super) async fn running(ctx: &LiveContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
     let Some(inference) = &planned.inferred else { return Ok(Ok(planned.clone())) };
     if is_replaced_by_stub(ctx, planned).await? {
         return Ok(Err(Unusable::Absent(StoreReplaced.into())));
@@ -149,7 +147,7 @@ pub(super) async fn running(ctx: &ResultContext, planned: &Store) -> Result<Resu
     Ok(with_live_settings(ctx, planned).await?.ok_or_else(|| Unusable::Untestable(StoreMoved.into())))
 }
 
-async fn is_replaced_by_stub(ctx: &ResultContext, store: &Store) -> Result<bool, Error> {
+async fn is_replaced_by_stub(ctx: &LiveContext, store: &Store) -> Result<bool, Error> {
     let all = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
@@ -157,11 +155,11 @@ async fn is_replaced_by_stub(ctx: &ResultContext, store: &Store) -> Result<bool,
 }
 
 /// Recognises the store again with the cluster's live Secrets, which may hold its user name and database name.
-async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
+async fn with_live_settings(ctx: &LiveContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // In an upgrade test, `planned` describes the next release, so the running store must have the same endpoints.
     let is_unchanged =
-        |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
+        |endpoint: &str| !ctx.has_next_release || planned.endpoints.iter().any(|listed| listed.value == endpoint);
     let is_same = |store: &Store| {
         store.workload.value == planned.workload.value
             && is_manager(store) == is_manager(planned)
@@ -173,7 +171,7 @@ async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Opti
 
 /// Checks that the pod runs a real server. A proxy speaks the same protocol, but may lead to a store that the run has
 /// not deployed. If the image has no shell to list processes with, the command or the image must name the server.
-async fn runs_server(ctx: &ResultContext, pod: &Pod, inference: &Inferred) -> Result<(), String> {
+async fn runs_server(ctx: &LiveContext, pod: &Pod, inference: &Inferred) -> Result<(), String> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
     let place = ContainerRef { namespace: &namespace, pod: &name, container: &inference.container };

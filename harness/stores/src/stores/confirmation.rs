@@ -1,7 +1,7 @@
 //! Finds out which stores a cluster has. Queries the servers of all candidates, groups the servers that list each other
 //! as peers, and tries a write on each group. Clients use only the stores that accept the write.
 
-use super::access::{distinct_causes, hint_at_credentials, log_in};
+use super::access::{distinct_causes, hint_at_credentials, log_in, unverified_certificates};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
 use super::joining::{self, StoreReadOnly};
 use super::proxies::{self, Reached};
@@ -9,12 +9,11 @@ use super::splits::{self, Split};
 use super::warnings;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
+use crate::confirmed::{Confirmed, Unusable};
 use crate::driver::survey::{Role, Server, StoreWithoutPvc, may_appear, untestable};
 use crate::driver::{self, Members, addresses};
-use futures::future::{BoxFuture, try_join_all};
-use gauntlet_engine::InspectionContext;
-use gauntlet_engine::confirmed::{Confirmed, Unusable};
-use gauntlet_engine::scenario::StoreConfirmation;
+use futures::future::try_join_all;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::yaml::Located;
@@ -41,63 +40,61 @@ findings! {
 /// A store with its default objective.
 type Described = (Store, Option<Redundancy>);
 
-/// How the engine learns which stores a cluster has.
-pub const CONFIRMATION: StoreConfirmation = StoreConfirmation { is_needed, run: confirm };
-
 /// Whether the cluster may have a store or a proxy that the contract does not list.
-fn is_needed(ctx: &InspectionContext) -> bool {
+pub fn is_needed(ctx: &LiveContext) -> bool {
     let mut stores = ctx.overlay_contract().stores();
     may_appear(ctx.overlay_contract()) || stores.any(|store| store.is_inferred() || proxies::may_have_proxy(ctx, store))
 }
 
 /// Returns the contract with the stores that were found running on the cluster.
-fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
-    Box::pin(async move {
-        candidates::remark_on_transient(ctx);
-        let mut contract = candidates::all(ctx)?;
-        let ctx = &ctx.with_contract(contract.clone());
-        let suggested: Vec<Store> = contract.stores.extract_if(.., |store| store.is_inferred()).collect();
-        let is_listed = |name: &str| suggested.iter().all(|store| store.name.value != name);
-        contract.objectives.failover.retain(|objective| is_listed(&objective.store));
-        contract.objectives.consensus.retain(|objective| is_listed(&objective.store));
-        let services = services(ctx).await?;
-        let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
-        let listed_servers = proxies::listed_servers(ctx).await?;
-        let proxy_ports = proxies::find(ctx, &[servers.clone(), listed_servers.clone()].concat(), &services).await?;
-        let (servers, splits) = await_connections(ctx, servers, &services, &proxy_ports).await;
-        let pods = ctx.view().snapshot().pods;
-        let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
-        for listed in &mut contract.stores {
-            let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
-            listed.others = joining::parts(replicas.iter().flatten());
-            let members = listed_servers.iter().filter(|server| server.store.name == listed.name);
-            listed.proxies = proxies::of_store(&proxy_ports, &Vec::from_iter(members.cloned()), listed);
-        }
-        let outcomes: Vec<_> =
-            groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
-        let outcomes = try_join_all(outcomes).await?;
-        for (group, found) in groups.iter().zip(outcomes) {
-            match found {
-                Ok((mut store, redundancy)) => {
-                    store.inferred.get_or_insert_default().stated_primary =
-                        warnings::stated_primary(ctx, &store, &services);
-                    store.proxies = proxies::of_store(&proxy_ports, group, &store);
-                    let added =
-                        redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
-                    added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
-                    contract.stores.push(store);
-                }
-                Err(why) => unusable.push((joining::joined(&joining::sorted(group, &services)), why)),
+///
+/// # Errors
+/// The cluster does not answer, or a client does not start.
+pub async fn confirm(ctx: &LiveContext) -> Result<Confirmed, Error> {
+    let mut remarks = Vec::from_iter(candidates::transient_servers(ctx));
+    let mut contract = candidates::all(ctx)?;
+    let ctx = &LiveContext { contract: Arc::new(contract.clone()), ..ctx.clone() };
+    let suggested: Vec<Store> = contract.stores.extract_if(.., |store| store.is_inferred()).collect();
+    let is_listed = |name: &str| suggested.iter().all(|store| store.name.value != name);
+    contract.objectives.failover.retain(|objective| is_listed(&objective.store));
+    contract.objectives.consensus.retain(|objective| is_listed(&objective.store));
+    let services = services(ctx).await?;
+    let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
+    remarks.extend(unverified_certificates(&servers));
+    let listed_servers = proxies::listed_servers(ctx).await?;
+    let (proxy_ports, results) =
+        proxies::find(ctx, &[servers.clone(), listed_servers.clone()].concat(), &services).await?;
+    let (servers, splits) = await_connections(ctx, servers, &services, &proxy_ports).await;
+    let pods = ctx.view().snapshot().pods;
+    let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
+    for listed in &mut contract.stores {
+        let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
+        listed.others = joining::parts(replicas.iter().flatten());
+        let members = listed_servers.iter().filter(|server| server.store.name == listed.name);
+        listed.proxies = proxies::of_store(&proxy_ports, &Vec::from_iter(members.cloned()), listed);
+    }
+    let outcomes: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
+    let outcomes = try_join_all(outcomes).await?;
+    for (group, found) in groups.iter().zip(outcomes) {
+        match found {
+            Ok((mut store, redundancy)) => {
+                store.inferred.get_or_insert_default().stated_primary =
+                    warnings::stated_primary(ctx, &store, &services);
+                store.proxies = proxies::of_store(&proxy_ports, group, &store);
+                let added = redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
+                added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
+                contract.stores.push(store);
             }
+            Err(why) => unusable.push((joining::joined(&joining::sorted(group, &services)), why)),
         }
-        unusable.retain(|(store, _)| !is_manager(store));
-        unusable.iter_mut().for_each(|(store, why)| *why = reclassify_as_replica(why.clone(), store, &contract.stores));
-        Ok(Confirmed { contract: Arc::new(contract), unusable })
-    })
+    }
+    unusable.retain(|(store, _)| !is_manager(store));
+    unusable.iter_mut().for_each(|(store, why)| *why = reclassify_as_replica(why.clone(), store, &contract.stores));
+    Ok(Confirmed { contract: Arc::new(contract), unusable, results, remarks })
 }
 
 /// Whether all servers of `group` are replicas of `listed`, a store that the contract lists as a single server.
-fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
+fn are_replicas(ctx: &LiveContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
     let listed_pods = Members::new(ctx, listed).map(|members| members.pods());
     let is_replica = |server: &Server| server.answer.role == Role::Replica && is_same_protocol(&server.store, listed);
     ctx.overlay_contract().listed_stores().any(|other| other.name == listed.name)
@@ -115,12 +112,12 @@ fn reclassify_as_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unus
     }
 }
 
-fn namespace<'a>(ctx: &'a InspectionContext, store: &Store) -> Option<&'a str> {
+fn namespace<'a>(ctx: &'a LiveContext, store: &Store) -> Option<&'a str> {
     ctx.overlay_contract().workload(&store.workload).map(|workload| workload.namespace.as_str())
 }
 
 /// The Services in the namespaces of the stores and candidates.
-async fn services(ctx: &InspectionContext) -> Result<Vec<Service>, Error> {
+async fn services(ctx: &LiveContext) -> Result<Vec<Service>, Error> {
     let namespaces: BTreeSet<&str> =
         ctx.overlay_contract().stores().filter_map(|store| namespace(ctx, store)).collect();
     let mut services = Vec::new();
@@ -134,7 +131,7 @@ async fn services(ctx: &InspectionContext) -> Result<Vec<Service>, Error> {
 
 /// Queries all servers. Returns the servers that answer, and the candidates whose servers do not.
 async fn survey(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     candidates: Vec<Store>,
     services: &[Service],
 ) -> Result<(Vec<Server>, Vec<(Store, Unusable)>), Error> {
@@ -153,7 +150,7 @@ async fn survey(
 
 /// Logs in to a candidate, and asks each of its pods for its role and peers.
 async fn servers_of(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     planned: &Store,
     services: &[Service],
 ) -> Result<Result<Vec<Server>, Unusable>, Error> {
@@ -184,7 +181,7 @@ async fn servers_of(
 
 /// Returns the candidate with credentials that its server accepts. A candidate without such credentials is still usable
 /// if all its servers are replicas that have the same users as their primary.
-async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
+async fn logged_in(ctx: &LiveContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
     let why = match log_in(ctx, &candidate).await? {
         Ok(store) => return Ok(Ok(store)),
         Err(why) => why,
@@ -202,7 +199,7 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
 }
 
 /// If the manifests show no endpoint for a candidate, uses the addresses of its pods.
-fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Service]) -> Store {
+fn with_addresses(ctx: &LiveContext, mut candidate: Store, services: &[Service]) -> Store {
     let is_nearby = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
     let nearby: Vec<Service> = services.iter().filter(is_nearby).cloned().collect();
     if candidate.endpoints.is_empty() {
@@ -219,7 +216,7 @@ fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Ser
 /// Describes the store that a group of servers forms, or why clients cannot use it. `silent` are the candidates that
 /// did not answer.
 async fn confirmed(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     group: &[Server],
     services: &[Service],
     splits: &[Split],
@@ -252,7 +249,7 @@ async fn confirmed(
 
 /// Finds a failover manager of this group that did not answer. If it were ignored, its failovers would look like the
 /// loss of the primary.
-fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
+fn silent_manager(ctx: &LiveContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
     let has = |role: Role| group.iter().any(|server| server.answer.role == role);
     let group_store = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
     let is_nearby =
@@ -265,18 +262,14 @@ fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, U
     })
 }
 
-async fn describe_again(
-    ctx: &InspectionContext,
-    group: &[Server],
-    services: &[Service],
-) -> Result<Described, Unusable> {
+async fn describe_again(ctx: &LiveContext, group: &[Server], services: &[Service]) -> Result<Described, Unusable> {
     joining::describe(&ask_again(ctx, group).await?, services)
 }
 
 /// Gives the servers time to discover each other. Returns their latest answers, and the sets of servers that should be
 /// connected but still are not.
 async fn await_connections(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     servers: Vec<Server>,
     services: &[Service],
     proxies: &[Reached],
@@ -298,7 +291,7 @@ async fn await_connections(
     (servers, splits)
 }
 
-async fn ask_again(ctx: &InspectionContext, servers: &[Server]) -> Result<Vec<Server>, Unusable> {
+async fn ask_again(ctx: &LiveContext, servers: &[Server]) -> Result<Vec<Server>, Unusable> {
     let mut servers = servers.to_vec();
     for Server { store, pod, answer } in &mut servers {
         let members = Members::new(ctx, store).map_err(|error| untestable(error.message))?;
@@ -312,7 +305,7 @@ async fn ask_again(ctx: &InspectionContext, servers: &[Server]) -> Result<Vec<Se
 }
 
 /// Returns the store if it accepts a write from Gauntlet's client.
-async fn probe_write(ctx: &InspectionContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
+async fn probe_write(ctx: &LiveContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
     let driver = driver::for_store(&store);
     let protocol = driver.protocol();
     let tool = ToolPod::client(ctx, &Client::Store(&store)).await?;

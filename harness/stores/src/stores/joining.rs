@@ -1,10 +1,10 @@
 //! Groups servers that list each other as peers into stores, without I/O.
 
 use super::candidates::is_same_protocol;
+use crate::confirmed::Unusable;
 use crate::driver::survey::{Answer, Group, Role, Server, Shape};
 use crate::driver::{self, addresses};
 use gauntlet_cluster::ready::is_finished;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::findings;
 use gauntlet_manifests::yaml::Located;
 use gauntlet_model::contract::candidate::Redundancy;
@@ -153,7 +153,6 @@ pub(super) fn describe(servers: &[Server], services: &[Service]) -> Result<(Stor
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stores::Kind;
     use gauntlet_manifests::yaml;
     use serde_json::{Value, from_value, json};
 
@@ -163,7 +162,7 @@ mod tests {
     /// Builds a server that is the only pod of its workload. The headless Service `all` gives the pod a DNS name.
     fn server(kind: &str, name: &str, role: Role, peer: &str, facts: Value) -> Server {
         let entry = format!("{{name: {name}, kind: etcd, workload: {name}, port: 1, endpoints: []}}");
-        let kind = yaml::parse::<Kind>("kind", kind).unwrap().into();
+        let kind = crate::driver::bind(yaml::parse("kind", kind).unwrap());
         let pod = json!({"metadata": {"name": format!("{name}-0"), "namespace": "n", "labels": {"app": name, "a": "b"}},
             "spec": {"containers": [], "hostname": format!("{name}-0"), "subdomain": "all"}});
         Server {

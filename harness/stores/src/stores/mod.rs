@@ -6,7 +6,7 @@
 
 mod access;
 mod candidates;
-mod confirmation;
+pub mod confirmation;
 mod described;
 pub mod etcd;
 mod joining;
@@ -23,51 +23,11 @@ mod section;
 mod splits;
 pub mod warnings;
 
-pub use confirmation::CONFIRMATION;
 pub use proxies::may_have_proxy;
 pub use section::SECTION;
 
-use crate::driver::bind;
 use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::candidate::Candidate;
-use gauntlet_model::contract::store::StoreKind;
-use serde::Deserialize;
-
-/// The kind of a store, with the settings that its clients and checks need.
-#[derive(Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-#[schemars(rename = "StoreKind")]
-enum Kind {
-    /// A Redis Cluster.
-    RedisCluster(redis::Cluster),
-    /// A single Redis. Replicas of it are a workload of their own.
-    Redis(redis::Single),
-    /// A Redis primary and its replicas in one workload, with Sentinel. `endpoints` lead to the Sentinels.
-    RedisSentinel(redis::Sentinel),
-    /// PostgreSQL: one server, or several of which one is the primary. `endpoints` must then lead to the current
-    /// primary.
-    Postgres(postgres::Postgres),
-    /// NATS servers with JetStream.
-    NatsJetstream(nats::JetStream),
-    /// etcd. Each endpoint is a member, which is queried for its leader.
-    Etcd,
-    /// MySQL or MariaDB. `endpoints` lead to the server that accepts writes.
-    Mysql(mysql::Mysql),
-}
-
-impl From<Kind> for StoreKind {
-    fn from(kind: Kind) -> Self {
-        match kind {
-            Kind::RedisCluster(driver) => bind(driver),
-            Kind::Redis(driver) => bind(driver),
-            Kind::RedisSentinel(driver) => bind(driver),
-            Kind::Postgres(driver) => bind(driver),
-            Kind::NatsJetstream(driver) => bind(driver),
-            Kind::Etcd => bind(etcd::Etcd),
-            Kind::Mysql(driver) => bind(driver),
-        }
-    }
-}
 
 /// Returns a candidate for each kind of store whose server this container may be running.
 fn recognise(server: &Container<'_>) -> Vec<Candidate> {

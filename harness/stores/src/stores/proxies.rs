@@ -12,7 +12,7 @@ use crate::driver::proxies::suggested;
 use crate::driver::survey::{Role, Server};
 use crate::driver::{self, Members, addresses};
 use gauntlet_checks::kinds::SERVICE_ANSWERS;
-use gauntlet_engine::InspectionContext;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::{Error, built_in_check, findings};
 use gauntlet_manifests::settings::Settings;
 use gauntlet_manifests::workload::Workload;
@@ -71,7 +71,7 @@ pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> 
 }
 
 /// Whether the manifests suggest a proxy in front of this store.
-pub fn may_have_proxy(ctx: &InspectionContext, store: &Store) -> bool {
+pub fn may_have_proxy(ctx: &LiveContext, store: &Store) -> bool {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let Some(store_workload) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else {
@@ -86,7 +86,7 @@ pub fn may_have_proxy(ctx: &InspectionContext, store: &Store) -> bool {
 
 /// Queries the servers of each store that is listed in the contract and may have a proxy. A server that does not answer
 /// is left out here, since the store's status checks report it.
-pub(super) async fn listed_servers(ctx: &InspectionContext) -> Result<Vec<Server>, Error> {
+pub(super) async fn listed_servers(ctx: &LiveContext) -> Result<Vec<Server>, Error> {
     let mut servers = Vec::new();
     for store in ctx.overlay_contract().listed_stores().filter(|store| may_have_proxy(ctx, store)) {
         let members = Members::new(ctx, store)?;
@@ -101,16 +101,17 @@ pub(super) async fn listed_servers(ctx: &InspectionContext) -> Result<Vec<Server
     Ok(servers)
 }
 
-/// Asks the ports of all suggested proxies which servers answer there.
+/// Asks the ports of all suggested proxies which servers answer there. The results say what is wrong with a proxy.
 pub(super) async fn find(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     servers: &[Server],
     services: &[Service],
-) -> Result<Vec<Reached>, Error> {
+) -> Result<(Vec<Reached>, Vec<CheckResult>), Error> {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let is_store = |workload: &Workload<'_>| servers.iter().any(|server| server.store.workload.value == workload.name);
     let mut reached = Vec::new();
+    let mut results = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving() && !is_store(workload)) {
         let is_in_namespace = |server: &&Server| server.pod.namespace().as_deref() == Some(workload.namespace);
         let primaries: Vec<&Server> =
@@ -124,11 +125,11 @@ pub(super) async fn find(
             let ports: Vec<Proxy> = found.into_iter().map(|suggestion| suggestion.proxy).collect();
             if !ports.is_empty() && workload.initial_replicas() > 0 && asked_protocols.insert(driver.protocol()) {
                 admission::admit(ctx, &[], vec![inferred::target(&manifests, workload, store.port.value)]).await?;
-                match ask(ctx, store, &primaries, &ports).await? {
+                match ask(ctx, store, &primaries, &ports, &mut results).await? {
                     Ok(ports) => reached.extend(ports),
                     Err(answers) => {
                         let settings = Settings::from_workload(&manifests, workload).text;
-                        ctx.record(judge_silent_proxy(
+                        results.push(judge_silent_proxy(
                             &check(ctx, &ports[0]),
                             store,
                             workload.name,
@@ -140,10 +141,10 @@ pub(super) async fn find(
             }
         }
     }
-    Ok(reached)
+    Ok((reached, results))
 }
 
-fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
+fn check(ctx: &LiveContext, proxy: &Proxy) -> Check {
     ctx.check(SERVICE_ANSWERS, built_in_check::SERVES.id)
         .when(Situation::NoFault)
         .about(Subject::client(&proxy.service))
@@ -172,10 +173,11 @@ fn judge_silent_proxy(
 /// Finds the ports of one workload at which only these primaries answer, using the credentials of `store`. If no server
 /// answers at any port, the inner error says what happened at each port.
 async fn ask(
-    ctx: &InspectionContext,
+    ctx: &LiveContext,
     store: &Store,
     primaries: &[&Server],
     ports: &[Proxy],
+    results: &mut Vec<CheckResult>,
 ) -> Result<Result<Vec<Reached>, Vec<NoAnswer>>, Error> {
     let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
     let mut pods_by_id = BTreeMap::new();
@@ -213,7 +215,7 @@ async fn ask(
         if primaries.len() == ids.len() {
             reached.push(Reached { proxy: proxy.clone(), primaries });
         } else if !primaries.is_empty() {
-            ctx.record(check(ctx, proxy).warning(ProxyMixesRoles { endpoint: proxy.endpoint.clone() }));
+            results.push(check(ctx, proxy).warning(ProxyMixesRoles { endpoint: proxy.endpoint.clone() }));
         }
     }
     Ok(Ok(reached))

@@ -1,6 +1,6 @@
 //! Reads the `kind` of each store of a contract, and validates the store against it.
 
-use super::{Kind, recognise};
+use super::recognise;
 use crate::driver;
 use gauntlet_findings::problem::Problem;
 use gauntlet_manifests::yaml::Document;
@@ -8,6 +8,7 @@ use gauntlet_model::Contract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::section::Section;
 use gauntlet_model::contract::store::Store;
+use gauntlet_model::contract::store_settings::StoreSettings;
 use schemars::{Schema, SchemaGenerator};
 use serde::Deserialize;
 
@@ -19,7 +20,7 @@ const FORMS: &str =
 
 #[derive(Deserialize)]
 struct Entry {
-    kind: Kind,
+    kind: StoreSettings,
 }
 
 fn read(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Problem>> {
@@ -27,12 +28,12 @@ fn read(document: &Document<'_>, contract: &mut Contract) -> Result<(), Box<Prob
         problem.suggestion.get_or_insert_with(|| FORMS.to_owned());
         problem
     })?;
-    contract.stores.iter_mut().zip(stores).for_each(|(store, entry)| store.kind = entry.kind.into());
+    contract.stores.iter_mut().zip(stores).for_each(|(store, entry)| store.kind = driver::bind(entry.kind));
     Ok(())
 }
 
 fn schema(generator: &mut SchemaGenerator) -> Option<Schema> {
-    generator.subschema_for::<Kind>();
+    generator.subschema_for::<StoreSettings>();
     None
 }
 
@@ -101,7 +102,7 @@ mod tests {
             (nats("always"), Some(Duration::ZERO)),
             (nats("sometimes"), None),
         ] {
-            store.kind = StoreKind::from(yaml::parse::<Kind>("kind", &kind).unwrap());
+            store.kind = driver::bind(yaml::parse("kind", &kind).unwrap());
             assert_eq!(driver::for_store(&store).synced_within(), expected, "{kind}");
         }
     }

@@ -6,13 +6,10 @@ use super::{candidates, redis};
 use crate::clients::inferred;
 use crate::driver::stated::Stated;
 use crate::driver::{Members, addresses};
-use gauntlet_checks::status::REPLICAS_IN_SYNC;
-use gauntlet_engine::{InspectionContext, Plan};
-use gauntlet_findings::{Error, Finding, built_in_check, findings};
+use gauntlet_cluster::live::LiveContext;
+use gauntlet_findings::{Finding, findings};
 use gauntlet_manifests::{Manifest, Manifests};
-use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
-use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::{Pod, Service};
 
 findings! {
@@ -34,34 +31,33 @@ const PROMOTION: &str =
 
 /// Detects a store that runs as a primary although its manifests configure it as a replica. Returns the host that it
 /// should replicate from, provided that this host leads only to pods outside the store.
-pub(super) fn stated_primary(ctx: &InspectionContext, store: &Store, services: &[Service]) -> Option<String> {
+pub(super) fn stated_primary(ctx: &LiveContext, store: &Store, services: &[Service]) -> Option<String> {
     let host = candidates::followed_host(ctx, store)?;
     let is_host_pod = |pod: &Pod| addresses::leads_to(&host, pod, services);
     let leads_to_own_pod = Members::new(ctx, store).ok()?.pods().iter().any(|pod| is_host_pod(pod));
     (!leads_to_own_pod && ctx.view().snapshot().pods.iter().any(|pod| is_host_pod(pod))).then_some(host)
 }
 
-/// Returns a plan for each replication problem of the store. Running the plan only reports the problem.
-pub fn plans(store: &Store) -> Vec<Plan<'_>> {
+/// The store's problems with replication.
+pub fn of(store: &Store) -> Vec<Finding> {
     let name = || store.name.value.clone();
-    let stated = store.inferred.as_ref().and_then(|inferred| inferred.stated_primary.clone());
-    let detached = stated.map(|primary| Finding::from(NoReplica { store: name(), primary }));
-    let lone = redis::has_lone_primaries(store).then(|| Finding::from(LonePrimaries { store: name() }));
-    let plan = |finding| Plan::inspection(move |ctx| report(ctx, store, finding)).about(Subject::store(name()));
-    detached.into_iter().chain(lone).map(plan).collect()
+    let mut problems = Vec::new();
+    if let Some(primary) = store.inferred.as_ref().and_then(|inferred| inferred.stated_primary.clone()) {
+        problems.push(NoReplica { store: name(), primary }.into());
+    }
+    if redis::has_lone_primaries(store) {
+        problems.push(LonePrimaries { store: name() }.into());
+    }
+    problems
 }
 
-async fn report(ctx: &InspectionContext, store: &Store, finding: Finding) -> Result<(), Error> {
-    let check = ctx.check(REPLICAS_IN_SYNC, built_in_check::SERVES.id).about(Subject::store(&store.name.value));
-    let check = check.when(Situation::NoFault);
-    let is_defect = finding.is::<NoReplica>() && must_replicate(ctx, store);
-    ctx.record(if is_defect { check.failed(finding.clone()) } else { check.warning(finding.clone()) });
-    ctx.inapplicable(finding);
-    Ok(())
+/// Whether a problem of the store is a failure, and not only a warning.
+pub fn is_defect(ctx: &LiveContext, store: &Store, problem: &Finding) -> bool {
+    problem.is::<NoReplica>() && must_replicate(ctx, store)
 }
 
 /// Whether the store is declared as a replica, and neither a manager nor its own script may have promoted it.
-fn must_replicate(ctx: &InspectionContext, store: &Store) -> bool {
+fn must_replicate(ctx: &LiveContext, store: &Store) -> bool {
     let has_managers = |other: &Store| other.inferred.as_ref().is_some_and(|inferred| !inferred.managers.is_empty());
     let is_managed = ctx.overlay_contract().failover(&store.name.value).is_some()
         || ctx

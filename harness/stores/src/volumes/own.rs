@@ -2,11 +2,11 @@
 
 use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, retained_volumes};
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolumeClaim, Pod};
@@ -32,13 +32,13 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// The PVCs and pods that are created to test volumes.
 pub struct OwnVolumes<'a> {
-    pub ctx: &'a InspectionContext,
+    pub ctx: &'a LiveContext,
     pub namespace: String,
 }
 
 impl<'a> OwnVolumes<'a> {
-    pub async fn begin(ctx: &'a InspectionContext) -> Result<Self, Error> {
-        let namespace = ownership::name(&ctx.run, &ctx.slug());
+    pub async fn begin(ctx: &'a LiveContext) -> Result<Self, Error> {
+        let namespace = ownership::name(&ctx.run, &ctx.slug);
         namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
         Ok(Self { ctx, namespace })
     }

@@ -1,12 +1,11 @@
 //! Tests the job queue stubs with workers that are killed.
 
-use gauntlet_engine::bus::now_us;
-use std::time::Duration;
-
 use super::{AGENT, PROGRAM};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_histories::checkers::jobs::{Report, check};
 use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, job_runs};
 use serde_json::json;
+use std::time::Duration;
 use test_servers::postgres::Server;
 use test_servers::{Process, free_port, strings, wait_until};
 

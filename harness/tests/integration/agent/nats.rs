@@ -1,11 +1,10 @@
 //! Tests the JetStream client and its checker against real servers.
 
-use gauntlet_engine::bus::now_us;
-use std::time::Duration;
-
 use super::AGENT;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_histories::checkers::{Anomaly, Conclusion, TimeWindow, availability, nats, nats_consumer};
 use serde_json::json;
+use std::time::Duration;
 use test_servers::nats::Nats;
 use test_servers::stdout_of;
 

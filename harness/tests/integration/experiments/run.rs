@@ -71,7 +71,6 @@ fn options(
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     Ok(Options {
         known_scenarios: registry::all(),
-        confirm_stores: gauntlet_stores::stores::CONFIRMATION,
         run: id,
         system,
         provider,

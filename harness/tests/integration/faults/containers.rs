@@ -1,17 +1,16 @@
 //! Tests CPU stress, memory stress and clock skew in a container with resource limits, also across container restarts.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, healed, inject, proven, shown, text};
 use gauntlet_cluster::exec::{ContainerRef, exec};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::beyond_api::{Stress, StressRequest, StressState};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_faults::crash::{CrashContainer, status_of};
-use gauntlet_faults::fault::FaultContext;
-use gauntlet_faults::followed::Followed;
-use gauntlet_faults::inject;
-use gauntlet_faults::skew::{SkewClock, TimeRead};
-use gauntlet_faults::stress::{LimitExceeded, StressContainer};
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::kinds::crash::CrashContainer;
+use gauntlet_faults::kinds::skew_clock::{ShiftClock, TimeRead};
+use gauntlet_faults::kinds::stress::{LimitExceeded, StressContainer};
+use gauntlet_faults::pods::{ContainerId, status_of};
 use gauntlet_recording::Proof;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
@@ -43,23 +42,21 @@ async fn run_pod(fault_context: &FaultContext, name: &str, container: Value) -> 
 async fn a_program_that_exits_at_the_shifted_time_proves_the_skew(fault_context: &FaultContext) -> Outcome {
     let command = ["perl", "-e", "select undef, undef, undef, 0.01 while time > $^T - 60"];
     run_pod(fault_context, "b", json!({"name": "c", "image": "redis:7", "command": command})).await?;
-    let skew = SkewClock::new(Followed::new("default", "b", "c"), -3_600_000);
-    let skewed = inject(fault_context, skew).await.map_err(text)?;
-    shown(skewed.effect())?;
-    shown(&skewed.heal().await.map_err(text)?)
+    let skew = ShiftClock::new(ContainerId::new("default", "b", "c"), -3_600_000);
+    let skewed = proven(fault_context, skew).await?;
+    healed(skewed).await
 }
 
 /// Needs Redis in the pod `a`.
 pub async fn a_skew_outlasts_a_restart_and_is_healed(fault_context: &FaultContext) -> Outcome {
-    let skew = SkewClock::new(Followed::new("default", "a", "c"), -3_600_000);
-    let skewed = inject(fault_context, skew).await.map_err(text)?;
-    shown(skewed.effect())?;
+    let skew = ShiftClock::new(ContainerId::new("default", "a", "c"), -3_600_000);
+    let skewed = proven(fault_context, skew).await?;
     redis_is_behind_by(fault_context, 3600).await?;
-    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(crashed.effect())?;
-    shown(&crashed.heal().await.map_err(text)?)?;
+    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "a", "c"))).await?;
+    healed(crashed).await?;
     redis_is_behind_by(fault_context, 3600).await?;
-    let healed = skewed.heal().await.map_err(text)?;
+    skewed.heal().await.map_err(text)?;
+    let healed = skewed.prove_healing().await;
     check(matches!(&healed, Proof::Shown(how) if how.is::<TimeRead>()), format!("{healed:?}"))?;
     redis_is_behind_by(fault_context, 0).await
 }
@@ -76,14 +73,13 @@ async fn redis_is_behind_by(fault_context: &FaultContext, seconds: i64) -> Outco
 }
 
 fn stressor(stress: Stress) -> StressContainer {
-    StressContainer::new(Followed::new("default", "a", "c"), stress)
+    StressContainer::new(ContainerId::new("default", "a", "c"), stress)
 }
 
 async fn cpu_stress_is_throttled(fault_context: &FaultContext) -> Outcome {
     let stress = Stress::Cpu { workers: 2 };
     let begun = Instant::now();
-    let stressed = inject(fault_context, stressor(stress)).await.map_err(text)?;
-    shown(stressed.effect())?;
+    let stressed = proven(fault_context, stressor(stress)).await?;
     let containers = fault_context.cluster.containers().map_err(text)?;
     let look = async || match containers.stress(StressRequest { container: REDIS, stress, is_on: true }).await {
         Ok(StressState::Charged { cpu_ms: 1000.., .. }) => Ok(()),
@@ -91,15 +87,16 @@ async fn cpu_stress_is_throttled(fault_context: &FaultContext) -> Outcome {
     };
     poll_until(&Quiet, "a second of CPU time", DEADLINE, look).await?;
     check(begun.elapsed().as_secs() >= 2, format!("400m gave a second of CPU time in {:?}", begun.elapsed()))?;
-    shown(&stressed.heal().await.map_err(text)?)
+    healed(stressed).await
 }
 
 async fn only_memory_beyond_the_limit_is_an_oom_kill(fault_context: &FaultContext) -> Outcome {
     for (bytes, is_fatal) in [(16 << 20, false), (128 << 20, true)] {
-        let stressed = inject(fault_context, stressor(Stress::Memory { bytes })).await.map_err(text)?;
-        let is_expected = matches!(stressed.effect(), Proof::Shown(how) if how.is::<LimitExceeded>() == is_fatal);
-        check(is_expected, format!("{bytes} bytes: {:?}", stressed.effect()))?;
-        shown(&stressed.heal().await.map_err(text)?)?;
+        let stressed = inject(fault_context, stressor(Stress::Memory { bytes })).await?;
+        let effect = stressed.prove_effect().await;
+        let is_expected = matches!(&effect, Proof::Shown(how) if how.is::<LimitExceeded>() == is_fatal);
+        check(is_expected, format!("{bytes} bytes: {effect:?}"))?;
+        healed(stressed).await?;
     }
     let is_oom_killed = |snapshot: &Snapshot| {
         let status = snapshot.pod("default", "a").and_then(|pod| status_of(pod, "c"));

@@ -1,11 +1,11 @@
 //! Pods that are killed.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, proven, shown, text};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::{own_pods, ready};
-use gauntlet_faults::fault::FaultContext;
-use gauntlet_faults::inject;
-use gauntlet_faults::replace::{KillPods, PodId};
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::kinds::kill::KillPods;
+use gauntlet_faults::pods::PodId;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ async fn without_grace(fault_context: &FaultContext) -> Outcome {
     started.await.map_err(text)?;
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), NAME);
     let kill = KillPods::new(vec![PodId::from_pod(&pods.get(NAME).await?)]);
-    shown(inject(fault_context, kill).await.map_err(text)?.effect())?;
+    drop(proven(fault_context, kill).await?);
     check(pods.get_opt(NAME).await?.is_none(), "the pod still exists")
 }
 

@@ -1,14 +1,13 @@
 //! Tests the kind provider's node faults without Docker. A fake `docker` program stops, pauses and disconnects the
 //! nodes of an embedded cluster, as Docker would the nodes of a kind cluster.
 
-use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, run_pods, shown, text};
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::node_agent::NodeAgents;
-use gauntlet_faults::fault::{Fault, FaultContext};
-use gauntlet_faults::inject;
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::kinds::node_outage::NodeOutage;
 use gauntlet_faults::open_faults::{heal_all, still_open};
-use gauntlet_faults::outage::NodeOutage;
 use gauntlet_model::Capability;
 use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
@@ -37,15 +36,15 @@ async fn hand_over(fault_context: &FaultContext) -> Result<(Machine, FaultContex
 async fn takes_and_gives_back(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
     check(fault_context.cluster.capabilities().contains(&Capability::StopNode), "it cannot stop nodes")?;
-    is_proven_and_healed(&fault_context, NodeOutage::stop(NODE)).await?;
+    is_proven_and_healed(&fault_context, outage_of(NODE, Outage::Stop)).await?;
     machine.expect_calls(&["docker kill node-1", "docker start node-1"])?;
-    is_proven_and_healed(&fault_context, NodeOutage::freeze(NODE)).await?;
+    is_proven_and_healed(&fault_context, outage_of(NODE, Outage::Freeze)).await?;
     machine.expect_calls(&["docker pause node-1", "docker unpause node-1"])
 }
 
 async fn disconnects(fault_context: &FaultContext) -> Outcome {
     let (machine, fault_context) = hand_over(fault_context).await?;
-    is_proven_and_healed(&fault_context, NodeOutage::disconnect(NODE)).await?;
+    is_proven_and_healed(&fault_context, outage_of(NODE, Outage::Disconnect)).await?;
     machine.expect_calls(&["docker network disconnect kind node-1", "docker network connect kind node-1"])?;
     check(!machine.calls().contains("docker restart"), "a node that has its address was started again")
 }
@@ -66,13 +65,12 @@ async fn refuses(fault_context: &FaultContext) -> Outcome {
     failed_healing_stays_in_the_journal(&fault_context, &machine).await
 }
 
-async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault) -> Outcome {
-    let name = fault.disturbance();
+async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Disturbance + 'static) -> Outcome {
+    let name = fault.description();
     println!("{name}");
-    let injected = inject(fault_context, fault).await.map_err(text)?;
-    shown(injected.effect())?;
+    let injected = proven(fault_context, fault).await?;
     check(!reaches(fault_context, "client", "a").await?, format!("{name}: a pod of the node answers"))?;
-    shown(&injected.heal().await.map_err(text)?)?;
+    healed(injected).await?;
     check(reaches(fault_context, "client", "a").await?, format!("{name}: the pod does not answer again"))
 }
 
@@ -80,25 +78,23 @@ async fn is_proven_and_healed(fault_context: &FaultContext, fault: impl Fault) -
 /// process may have died with the work half done.
 async fn node_operations_are_idempotent(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let cluster = &fault_context.cluster;
-    let outage = inject(fault_context, NodeOutage::stop(NODE)).await.map_err(text)?;
-    shown(outage.effect())?;
+    let outage = proven(fault_context, outage_of(NODE, Outage::Stop)).await?;
     cluster.node_lifecycle().map_err(text)?.stop(NODE).await.map_err(text)?;
     for _ in 0..2 {
         cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
     }
     let refused = cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.err().ok_or("what is off was frozen")?;
     check(refused.message.contains("is not running"), &refused.message)?;
-    shown(&outage.heal().await.map_err(text)?)?;
+    healed(outage).await?;
 
-    let outage = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
-    shown(outage.effect())?;
+    let outage = proven(fault_context, outage_of(NODE, Outage::Freeze)).await?;
     cluster.node_lifecycle().map_err(text)?.freeze(NODE).await.map_err(text)?;
     for _ in 0..2 {
         cluster.node_lifecycle().map_err(text)?.disconnect(NODE).await.map_err(text)?;
     }
     // Another process has already done half of the healing.
     machine.docker(&["network", "connect", "kind", NODE])?;
-    shown(&outage.heal().await.map_err(text)?)?;
+    healed(outage).await?;
     cluster.node_lifecycle().map_err(text)?.bring_back(NODE).await.map_err(text)
 }
 
@@ -107,8 +103,7 @@ async fn a_node_that_comes_back_with_another_address_is_started_again(
     machine: &Machine,
 ) -> Outcome {
     machine.write("address", "172.18.0.9")?;
-    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
-    shown(outage.effect())?;
+    let outage = proven(fault_context, outage_of(NODE, Outage::Disconnect)).await?;
     outage.heal().await.map_err(text)?;
     machine.remove("address")?;
     machine.expect_calls(&["docker network connect kind node-1", "docker restart -t 0 node-1"])
@@ -116,12 +111,12 @@ async fn a_node_that_comes_back_with_another_address_is_started_again(
 
 async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     for (fault, step) in [
-        (NodeOutage::stop(NODE), "docker kill"),
-        (NodeOutage::freeze(NODE), "docker pause"),
-        (NodeOutage::disconnect(NODE), "docker network disconnect"),
+        (outage_of(NODE, Outage::Stop), "docker kill"),
+        (outage_of(NODE, Outage::Freeze), "docker pause"),
+        (outage_of(NODE, Outage::Disconnect), "docker network disconnect"),
     ] {
         machine.write("fail", step)?;
-        let refused = inject(fault_context, fault).await.err().ok_or("the node went out")?;
+        let refused = Injected::new(fault_context, Arc::new(fault)).await.err().ok_or("the node went out")?;
         check(refused.message.contains(&format!("no luck with {step}")), &refused.message)?;
     }
     machine.remove("fail")?;
@@ -130,7 +125,8 @@ async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Mach
 }
 
 async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machine: &Machine) -> Outcome {
-    let outage = inject(fault_context, NodeOutage::disconnect(NODE)).await.map_err(text)?;
+    let outage = inject(fault_context, outage_of(NODE, Outage::Disconnect)).await?;
+    let effect = outage.prove_effect().await;
     machine.write("fail", "docker network connect")?;
     let refused = outage.heal().await.err().ok_or("the node came back")?;
     check(refused.message.contains("no luck with docker network connect"), &refused.message)?;
@@ -141,8 +137,9 @@ async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machi
     check(errors.is_empty(), format!("{errors:?}"))?;
     check(still_open(&fault_context.journal).map_err(text)?.is_empty(), "something is open")?;
     // Check that the node is healthy again: a freeze can only be proven on a node that answered beforehand.
-    let last = inject(fault_context, NodeOutage::freeze(NODE)).await.map_err(text)?;
-    let answered = matches!(last.effect(), Proof::Shown(_));
+    let last = inject(fault_context, outage_of(NODE, Outage::Freeze)).await?;
+    let effect = last.prove_effect().await;
+    let answered = matches!(&effect, Proof::Shown(_));
     last.heal().await.map_err(text)?;
     check(answered, "the node had not come back")
 }

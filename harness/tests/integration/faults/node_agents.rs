@@ -1,15 +1,15 @@
 //! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
 
-use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, healed, proven, reaches, run_pods, shown, text};
 use super::{containers, overlap, traffic};
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::Party;
-use gauntlet_faults::crash::CrashContainer;
-use gauntlet_faults::fault::{Fault, FaultContext};
-use gauntlet_faults::inject;
-use gauntlet_faults::traffic::NetworkPartition;
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::journal::Listed;
+use gauntlet_faults::kinds::crash::CrashContainer;
+use gauntlet_faults::pods::ContainerId;
 use gauntlet_model::Capability;
 use gauntlet_provider_kubeconfig::Kubeconfig;
 use kube::config::Kubeconfig as File;
@@ -40,19 +40,17 @@ async fn all(fault_context: &FaultContext) -> Outcome {
 }
 
 async fn a_container_is_killed_and_kept_down(fault_context: &FaultContext) -> Outcome {
-    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(crashed.effect())?;
-    shown(&crashed.heal().await.map_err(text)?)
+    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "a", "c"))).await?;
+    healed(crashed).await
 }
 
 /// Removes a network partition early, as a node agent does when the fault's lease expires. Healing must then report an
 /// error, because the proof taken at injection does not show how long the fault lasted.
 async fn fault_that_ended_early_is_an_error(fault_context: &FaultContext, provider: &Kubeconfig) -> Outcome {
     let pod = |name: &str| Party::pod("default", name);
-    let fault = NetworkPartition::between(vec![pod("a")], vec![pod("b")]);
-    let recorded = fault.disturbance().to_json()?;
-    let partition = inject(fault_context, fault).await.map_err(text)?;
-    shown(partition.effect())?;
+    let fault = DisturbTraffic::partition(vec![pod("a")], vec![pod("b")]);
+    let recorded = fault.to_json()?;
+    let partition = proven(fault_context, fault).await?;
     let other_process =
         provider.find(fault_context.cluster.id()).await.map_err(text)?.ok_or("the cluster is not found again")?;
     let id = recorded["id"].as_str().ok_or("no fault of traffic")?;

@@ -1,12 +1,13 @@
 //! Node outages (stop, freeze, disconnect) and API server outages.
 
-use super::support::{Outcome, check, cluster_test, reaches, reaches_again, run_pods, shown, text};
+use super::support::{
+    Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, reaches_again, run_pods, shown, text,
+};
 use gauntlet_cluster::traffic::DialOutcome;
-use gauntlet_faults::api_outage::ApiOutage;
-use gauntlet_faults::fault::FaultContext;
-use gauntlet_faults::inject;
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::kinds::api_outage::StopApi;
+use gauntlet_faults::kinds::node_outage::{NodeOutage, Outage};
 use gauntlet_faults::open_faults::heal_all;
-use gauntlet_faults::outage::{NodeOutage, Outage};
 use gauntlet_faults::paths::NoAnswerBefore;
 use gauntlet_recording::Proof;
 use live_test::Failed;
@@ -34,15 +35,14 @@ async fn check_api_server_outage(fault_context: &FaultContext) -> Outcome {
 
 async fn pods_answer_without_the_api_server(fault_context: &FaultContext) -> Outcome {
     check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server")?;
-    let outage = inject(fault_context, ApiOutage::new(vec![])).await.map_err(text)?;
-    shown(outage.effect())?;
+    let outage = proven(fault_context, StopApi::new(vec![])).await?;
     check(reaches(fault_context, "client", "a").await?, "a pod does not answer without the API server")?;
     let dialled = dial_api(fault_context).await?;
     check(
         dialled == DialOutcome::Refused,
         format!("a connection from a pod to the API server is not refused: {dialled:?}"),
     )?;
-    shown(&outage.heal().await.map_err(text)?)?;
+    healed(outage).await?;
     check(dial_api(fault_context).await? == DialOutcome::Open, "a pod does not reach the API server again")
 }
 
@@ -54,33 +54,32 @@ async fn dial_api(fault_context: &FaultContext) -> Result<DialOutcome, Failed> {
 }
 
 async fn another_process_brings_the_api_server_back(fault_context: &FaultContext) -> Outcome {
-    drop(inject(fault_context, ApiOutage::new(vec![])).await.map_err(text)?);
+    drop(inject(fault_context, StopApi::new(vec![])).await?);
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;
     fault_context.cluster.access().version().await.map(drop).map_err(text)
 }
 
 async fn an_outage_is_proven_and_healed(fault_context: &FaultContext, outage: Outage) -> Outcome {
-    let outage = inject(fault_context, NodeOutage::new(vec!["node-1".to_owned()], outage)).await.map_err(text)?;
-    shown(outage.effect())?;
+    let outage = proven(fault_context, NodeOutage::new(vec!["node-1".to_owned()], outage)).await?;
     check(!reaches(fault_context, "client", "a").await?, "a pod of a node out of service answers")?;
-    shown(&outage.heal().await.map_err(text)?)?;
+    healed(outage).await?;
     reaches_again(fault_context, "client", "a").await
 }
 
 /// Freezes a node that is already frozen. The second fault must get no proof of its effect.
 async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultContext) -> Outcome {
-    let first = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
-    shown(first.effect())?;
-    let second = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
-    let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
-    check(vacuous, format!("a vacuous outage has a proof: {:?}", second.effect()))?;
+    let first = proven(fault_context, outage_of("node-1", Outage::Freeze)).await?;
+    let second = inject(fault_context, outage_of("node-1", Outage::Freeze)).await?;
+    let effect = second.prove_effect().await;
+    let vacuous = matches!(&effect, Proof::Missing(why) if why.is::<NoAnswerBefore>());
+    check(vacuous, format!("a vacuous outage has a proof: {effect:?}"))?;
     second.heal().await.map_err(text)?;
-    shown(&first.heal().await.map_err(text)?)
+    healed(first).await
 }
 
 async fn another_process_heals_a_frozen_node(fault_context: &FaultContext) -> Outcome {
-    drop(inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?);
+    drop(inject(fault_context, outage_of("node-1", Outage::Freeze)).await?);
     check(!reaches(fault_context, "client", "a").await?, "a pod of a frozen node answers")?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;

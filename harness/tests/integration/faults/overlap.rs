@@ -1,11 +1,11 @@
 //! Tests process pauses and container crashes, also while another fault kills their pod or stops their node.
 
-use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
-use gauntlet_faults::crash::CrashContainer;
-use gauntlet_faults::fault::FaultContext;
-use gauntlet_faults::inject;
-use gauntlet_faults::pause::PauseProcess;
-use gauntlet_faults::replace::{KillPods, KilledAndGone, PodId};
+use super::support::{Outcome, check, cluster_test, healed, inject, proven, run_pods, shown, text};
+use gauntlet_faults::disturbance::FaultContext;
+use gauntlet_faults::kinds::crash::CrashContainer;
+use gauntlet_faults::kinds::kill::{KillPods, KilledAndGone};
+use gauntlet_faults::kinds::pause::PauseProcess;
+use gauntlet_faults::pods::{ContainerId, PodId};
 use gauntlet_recording::Proof;
 
 async fn all(fault_context: &FaultContext) -> Outcome {
@@ -17,37 +17,34 @@ async fn all(fault_context: &FaultContext) -> Outcome {
 }
 
 fn pause(process: Option<&str>) -> PauseProcess {
-    PauseProcess::new("default".into(), "b".into(), "c".into(), process.map(str::to_owned))
+    PauseProcess::new(ContainerId::new("default", "b", "c"), process.map(str::to_owned))
 }
 
 pub async fn a_pause_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
-    let paused = inject(fault_context, pause(Some("redis-server"))).await.map_err(text)?;
-    shown(paused.effect())?;
-    shown(&paused.heal().await.map_err(text)?)
+    let paused = proven(fault_context, pause(Some("redis-server"))).await?;
+    healed(paused).await
 }
 
 /// The pods `b` and `client` are gone afterwards.
 pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> Outcome {
-    let paused = inject(fault_context, pause(None)).await.map_err(text)?;
-    shown(paused.effect())?;
-    let crashed = inject(fault_context, CrashContainer::new("default", "client", "c")).await.map_err(text)?;
-    shown(crashed.effect())?;
+    let paused = proven(fault_context, pause(None)).await?;
+    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "client", "c"))).await?;
     let snapshot = fault_context.view.snapshot();
     let pods = ["b", "client"].into_iter().filter_map(|name| snapshot.pod("default", name));
     let kill = KillPods::new(pods.map(|pod| PodId::from_pod(pod)).collect());
-    let killed = inject(fault_context, kill).await.map_err(text)?;
-    let is_by_signal = matches!(killed.effect(), Proof::Shown(how) if how.is::<KilledAndGone>());
-    check(is_by_signal, format!("{:?}", killed.effect()))?;
-    shown(&paused.heal().await.map_err(text)?)?;
-    shown(&crashed.heal().await.map_err(text)?)
+    let killed = inject(fault_context, kill).await?;
+    let effect = killed.prove_effect().await;
+    let is_by_signal = matches!(&effect, Proof::Shown(how) if how.is::<KilledAndGone>());
+    check(is_by_signal, format!("{effect:?}"))?;
+    healed(paused).await?;
+    healed(crashed).await
 }
 
 async fn a_crashed_container_is_released_while_its_node_is_off(fault_context: &FaultContext, node: &str) -> Outcome {
     let nodes = fault_context.cluster.node_lifecycle().map_err(text)?;
-    let crashed = inject(fault_context, CrashContainer::new("default", "a", "c")).await.map_err(text)?;
-    shown(crashed.effect())?;
+    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "a", "c"))).await?;
     nodes.stop(node).await.map_err(text)?;
-    crashed.heal_unproven().await.map_err(text)?;
+    crashed.heal().await.map_err(text)?;
     nodes.bring_back(node).await.map_err(text)?;
     shown(&crashed.prove_healing().await)
 }

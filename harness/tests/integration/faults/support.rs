@@ -7,7 +7,7 @@ use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Provider};
 use gauntlet_faults::Journal;
-use gauntlet_faults::fault::FaultContext;
+use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_recording::Proof;
 use k8s_openapi::api::core::v1::Pod;
@@ -120,4 +120,25 @@ pub fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
 
 pub fn text(error: gauntlet_findings::Error) -> Failed {
     error.to_string().into()
+}
+
+pub async fn inject(ctx: &FaultContext, disturbance: impl Disturbance + 'static) -> Result<Injected, Failed> {
+    Ok(Injected::new(ctx, Arc::new(disturbance)).await.map_err(text)?)
+}
+
+/// Injects a disturbance that must take effect.
+pub async fn proven(ctx: &FaultContext, disturbance: impl Disturbance + 'static) -> Result<Injected, Failed> {
+    let injected = inject(ctx, disturbance).await?;
+    shown(&injected.prove_effect().await)?;
+    Ok(injected)
+}
+
+/// Heals a disturbance, which must then be proven to be gone.
+pub async fn healed(injected: Injected) -> Outcome {
+    injected.heal().await.map_err(text)?;
+    shown(&injected.prove_healing().await)
+}
+
+pub fn outage_of(node: &str, outage: Outage) -> NodeOutage {
+    NodeOutage::new(vec![node.to_owned()], outage)
 }

@@ -1,14 +1,13 @@
 //! Damaged files on PVCs.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, proven, shown, text};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::pvcs::{MOUNT, Pvc};
 use gauntlet_cluster::{Access, agent_pod, ready};
-use gauntlet_faults::fault::FaultContext;
-use gauntlet_faults::inject;
+use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::open_faults::heal_all;
-use gauntlet_faults::truncate::TruncateFile;
+use gauntlet_faults::procedures::truncate::TruncateFile;
 use gauntlet_recording::dataset::damage::Damage;
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
@@ -38,9 +37,7 @@ async fn abandoned(fault_context: &FaultContext) -> Outcome {
     let digest = async || pvc.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
     schedule_on(access, "node-1", "node-2").await?;
     let before = digest().await?;
-    shown(
-        inject(fault_context, TruncateFile::damaged(pvc.clone(), "dump", Damage::Half)).await.map_err(text)?.effect(),
-    )?;
+    drop(proven(fault_context, TruncateFile::damaged(pvc.clone(), "dump", Damage::Half)).await?);
     schedule_on(access, "node-2", "node-1").await?;
     let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
     check(errors.is_empty(), format!("{errors:?}"))?;

@@ -4,8 +4,7 @@ use super::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
 use gauntlet_engine::directory::RunRecord;
 use gauntlet_faults::Disturbance;
-use gauntlet_faults::api_outage::ApiServerStopped;
-use gauntlet_faults::outage::{NodesDown, Outage};
+use gauntlet_faults::kinds::node_outage::Outage;
 use gauntlet_recording::RunId;
 
 fn clean_heals_node_faults_of_a_killed_run() {
@@ -16,13 +15,13 @@ fn clean_heals_node_faults_of_a_killed_run() {
 
     // Recreate the state of a run that was killed while its faults were active.
     let outage =
-        |node: &str, outage| -> Box<dyn Disturbance> { Box::new(NodesDown { nodes: vec![node.to_owned()], outage }) };
+        |node: &str, outage| -> Box<dyn Disturbance> { Box::new(NodeOutage::new(vec![node.to_owned()], outage)) };
     let dead = RunRecord::create(&machine.place.path("state"), &RunId::new(0, 1), "kind", true).expect("a record");
     for (disturbance, command) in [
         (outage("node-1", Outage::Stop), "kill node-1"),
         (outage("node-2", Outage::Freeze), "pause node-2"),
         (outage("node-3", Outage::Disconnect), "network disconnect kind node-3"),
-        (Box::new(ApiServerStopped { pods: vec![] }), "version"),
+        (Box::new(StopApi::new(vec![])), "version"),
         // The run was killed before it injected this fault.
         (outage("node-5", Outage::Stop), "version"),
     ] {

@@ -2,7 +2,6 @@
 
 use super::machine::{Machine, NOWHERE};
 use gauntlet_engine::directory::RunRecord;
-use gauntlet_faults::drain::NodeDrained;
 use gauntlet_recording::RunId;
 
 /// A cluster id that belongs to no run on this machine.
@@ -52,7 +51,7 @@ fn clean_reports_a_damaged_journal_and_does_the_rest() {
     let id = format!("{run}-1-1");
     let name = format!("gauntlet-{run}-1-1");
     let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
-    let drain = NodeDrained { node: "node-1".to_owned() };
+    let drain = Cordon::new("node-1");
     record.journal().expect("a journal").begin(&id, &drain).expect("it is on record");
     drop(record);
     machine.has_cluster(&name);

@@ -36,9 +36,9 @@ const LAYERS: [&str; 12] = [
     "checks",
     "machine",
     "cluster",
+    "stores",
     "faults",
     "engine",
-    "stores",
     "scenarios",
 ];
 

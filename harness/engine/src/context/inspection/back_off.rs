@@ -4,7 +4,7 @@
 
 use super::InspectionContext;
 use super::intervals::{Intervals, OPEN};
-use crate::bus::now_us;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready::{is_finished, statuses};
 use gauntlet_cluster::startup::WorkloadRef;

@@ -2,7 +2,7 @@
 
 use super::InspectionContext;
 use super::intervals::Intervals;
-use crate::bus::now_us;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_faults::Disturbance;
 use gauntlet_recording::interval::FaultInterval;
 use parking_lot::{Mutex, MutexGuard};

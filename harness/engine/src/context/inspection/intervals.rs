@@ -217,10 +217,12 @@ impl Intervals {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_faults::Fault;
-    use gauntlet_faults::crash::CrashContainer;
-    use gauntlet_faults::drain::Drain;
-    use gauntlet_faults::replace::{KillPods, PodId, RollingRestart};
+    use gauntlet_faults::kinds::crash::CrashContainer;
+    use gauntlet_faults::kinds::drain::Cordon;
+    use gauntlet_faults::kinds::kill::KillPods;
+    use gauntlet_faults::kinds::restart::RollingRestart;
+    use gauntlet_faults::pods::ContainerId;
+    use gauntlet_faults::pods::PodId;
     use serde_json::json;
     use std::sync::Arc;
 
@@ -237,10 +239,10 @@ mod tests {
     }
 
     /// The targets of a fault that lasts from time 10 to 50, given these later states of the pod.
-    fn targets(fault: impl Fault, states: &[(u64, &str, bool)]) -> Vec<(Impact, u64, u64)> {
+    fn targets(fault: impl Disturbance, states: &[(u64, &str, bool)]) -> Vec<(Impact, u64, u64)> {
         let mut intervals = Intervals::default();
         intervals.observe(&workloads(), &snapshot("old", true), 0);
-        intervals.begin(fault.disturbance().as_ref(), &workloads(), &snapshot("old", true), 10);
+        intervals.begin(&fault, &workloads(), &snapshot("old", true), 10);
         intervals.set_healed(0, TimeWindow { from_us: 50, to_us: 51 });
         for (at_us, uid, is_ready) in states {
             intervals.observe(&workloads(), &snapshot(uid, *is_ready), *at_us);
@@ -251,9 +253,9 @@ mod tests {
 
     #[test]
     fn an_evicted_pod_is_a_target_until_its_successor_is_ready() {
-        assert_eq!(targets(Drain::new("a"), &[]), []);
-        assert_eq!(targets(Drain::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
-        assert_eq!(targets(Drain::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
+        assert_eq!(targets(Cordon::new("a"), &[]), []);
+        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
+        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
     }
 
     #[test]
@@ -262,8 +264,8 @@ mod tests {
             let before = snapshot("old", true);
             let mut intervals = Intervals::default();
             intervals.observe(&workloads(), &before, 0);
-            intervals.begin(RollingRestart::new(workloads().into()).disturbance().as_ref(), &workloads(), &before, 10);
-            intervals.begin(Drain::new("other").disturbance().as_ref(), &workloads(), &before, 20);
+            intervals.begin(&RollingRestart::new(workloads().into()), &workloads(), &before, 10);
+            intervals.begin(&Cordon::new("other"), &workloads(), &before, 20);
             intervals.set_healed(0, TimeWindow { from_us: healed_us, to_us: healed_us });
             intervals.observe(&workloads(), &snapshot("new", true), 30);
             let targets: Vec<usize> = intervals.until(100).iter().map(|fault| fault.targets.len()).collect();
@@ -279,7 +281,7 @@ mod tests {
 
     #[test]
     fn a_pod_that_counts_as_ready_has_not_returned_before_the_healing() {
-        let crash = || CrashContainer::new("shop", "db-0", "main");
+        let crash = || CrashContainer::new(ContainerId::new("shop", "db-0", "main"));
         assert_eq!(targets(crash(), &[]), [(Impact::KeptDown, 10, 51)]);
         assert_eq!(targets(crash(), &[(55, "old", false), (70, "old", true)]), [(Impact::KeptDown, 10, 70)]);
     }

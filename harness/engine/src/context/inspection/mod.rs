@@ -19,7 +19,6 @@ use crate::startup::Start;
 use faults::Faults;
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::Contract;
-use gauntlet_recording::Seed;
 use noticed::Noticed;
 use std::collections::BTreeSet;
 use std::ops::Deref;
@@ -31,14 +30,10 @@ pub struct InspectionContext {
     pub(crate) reporting: ResultContext,
     pub(crate) noticed: Noticed,
     pub(crate) faults: Faults,
-    /// The id of the run that created the cluster. All objects on the cluster are labelled with this id.
-    pub run: String,
+
     /// How many runs have used the cluster before this one.
     pub(crate) earlier_runs: u32,
-    /// The index of the plan that the scenario is running, counted from 0.
-    pub(crate) subject: usize,
-    /// The seed of all random choices.
-    pub seed: Seed,
+
     /// Whether this is a smoke test, which runs only the most important part of the scenario.
     pub is_smoke_test: bool,
 }
@@ -56,7 +51,7 @@ impl InspectionContext {
     #[must_use]
     pub fn with_contract(&self, contract: Contract) -> Self {
         let mut ctx = self.clone();
-        ctx.reporting.deployed.contract = Arc::new(contract);
+        ctx.reporting.deployed.live.contract = Arc::new(contract);
         ctx
     }
 
@@ -64,16 +59,8 @@ impl InspectionContext {
     #[must_use]
     pub fn with_endpoints(&self, endpoints: Vec<Endpoint>) -> Self {
         let mut ctx = self.clone();
-        ctx.reporting.deployed.endpoints = endpoints.into();
+        ctx.reporting.deployed.live.endpoints = endpoints.into();
         ctx
-    }
-
-    /// The scenario's name in a form that is valid in object names. A suffix makes it unique for each run that reuses
-    /// the cluster and for each subject of the scenario, as in `failover-r2-s3`.
-    pub fn slug(&self) -> String {
-        let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let slug = if self.earlier_runs == 0 { slug } else { format!("{slug}-r{}", self.earlier_runs + 1) };
-        if self.subject == 0 { slug } else { format!("{slug}-s{}", self.subject + 1) }
     }
 
     /// Picks one of `candidates` using the seed. A note lists the choice and all candidates, because the candidates

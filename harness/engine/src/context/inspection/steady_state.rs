@@ -1,11 +1,11 @@
 //! Waits for the steady state of the deployment, and records whether it was reached in time.
 
 use super::InspectionContext;
-use crate::bus::now_us;
 use crate::evidence::marked;
 use crate::histories::ClientHistories;
 use gauntlet_checks::disruption::{SteadyState, UnmetCondition};
 use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::poll::TimedOut;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::unmet_conditions;

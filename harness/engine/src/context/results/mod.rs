@@ -4,13 +4,14 @@
 mod dependents;
 
 use super::DeploymentContext;
-use crate::bus::{Emitter, now_us};
+use crate::bus::Emitter;
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::histories::{self, ClientHistories};
 use crate::overload::{LateRules, Processors};
 use gauntlet_checks::grading::{self, Circumstances};
 use gauntlet_checks::step::StepResult;
 use gauntlet_checks::{AnyInput, CheckInput, Checked};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_findings::Finding;
 use gauntlet_histories::history::{History, Operation, OperationGroup};
 use gauntlet_manifests::undeclared::UndeclaredPort;
@@ -18,7 +19,7 @@ use gauntlet_model::contract::expected_failure::ExpectedFailure;
 use gauntlet_model::{Capability, Situation};
 use gauntlet_recording::event::{Event, Phase};
 use gauntlet_recording::matrix::Matrix;
-use gauntlet_recording::{Check, CheckKind, CheckResult, Info, Metric, Observations, Redactor, Subject, timeline};
+use gauntlet_recording::{Check, CheckResult, Info, Metric, Observations, Subject, timeline};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -47,8 +48,6 @@ pub struct ResultContext {
     pub(crate) is_muted: bool,
     /// The scenario's output directory, for histories and the like.
     pub directory: PathBuf,
-    /// Redacts what the scenario writes to files.
-    pub redactor: Redactor,
 }
 
 /// The user's options and the machine's state that can change the outcome of a result when it is recorded.
@@ -69,17 +68,6 @@ impl Deref for ResultContext {
 }
 
 impl ResultContext {
-    /// The scenario's name, as in the ids of its checks.
-    pub fn scenario(&self) -> &str {
-        self.info.name
-    }
-
-    /// Creates a check of this scenario. If `promise` is the id of a built-in check, and a promise of the contract
-    /// lists that id under `builtInChecks`, the check counts for that promise instead.
-    pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
-        Check::new(self.info.name, kind, self.contract.promise_of(promise))
-    }
-
     /// Records a result as it [counts](grading::graded) for the verdict.
     pub fn record(&self, result: CheckResult) {
         let Grading { is_strict, expected_failures, processors, late_rules } = &*self.grading;

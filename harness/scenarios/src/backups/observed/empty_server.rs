@@ -69,7 +69,7 @@ impl<'a> Template<'a> {
         if source.restores.breaks_off(dump) {
             return Err(NotRestored::Damaged("it breaks off before the line that ends a dump".to_owned()));
         }
-        ctx.note(format!("restoring {} into an empty server", dump.path));
+        ctx.progress().note(&format!("restoring {} into an empty server", dump.path));
         let spec = self.spec(job).ok_or_else(|| NotRestored::Unknown("the store has no pod".to_owned()))?;
         let has_tools = list(&spec, "containers").any(|container| container["name"] == TOOLS);
         let server = Server { pod: OwnPod::new(ctx, source.members.namespace()), source, has_tools };

@@ -34,7 +34,6 @@ use backups::Observed;
 use candidate::Candidate;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
-use gauntlet_faults::crash::CrashContainer;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
 use gauntlet_model::Capability;
 use gauntlet_model::contract::OverlayContract;
@@ -55,7 +54,7 @@ impl Scenario for BackupJobs {
         Info {
             name: "backup.jobs",
             summary: "runs backup CronJobs, and checks that dumps restore and Jobs fail while the store is down",
-            needs: &[CrashContainer::NEEDS, Capability::RestoreData],
+            needs: &[Capability::CrashContainer, Capability::RestoreData],
             needs_contract: false,
             may_reach_outside: true,
             ..Info::USUAL

@@ -3,10 +3,10 @@
 
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -20,7 +20,7 @@ pub const WITHIN: Duration = Duration::from_secs(120);
 pub const AGENT: &str = "agent";
 
 pub struct OwnPod<'a> {
-    pub ctx: &'a InspectionContext,
+    pub ctx: &'a LiveContext,
     namespace: &'a str,
     name: String,
 }
@@ -34,7 +34,7 @@ pub fn container(name: &str, image: &str, mounts: &Value) -> Value {
     container
 }
 
-pub fn idle_agent(ctx: &InspectionContext, mounts: &Value) -> Value {
+pub fn idle_agent(ctx: &LiveContext, mounts: &Value) -> Value {
     let mut agent = container(AGENT, ctx.cluster().agent_image(), mounts);
     agent["args"] = json!(["idle"]);
     agent["resources"]["limits"]["cpu"] = json!("500m");
@@ -42,8 +42,8 @@ pub fn idle_agent(ctx: &InspectionContext, mounts: &Value) -> Value {
 }
 
 impl<'a> OwnPod<'a> {
-    pub fn new(ctx: &'a InspectionContext, namespace: &'a str) -> Self {
-        Self { ctx, namespace, name: format!("gauntlet-backup-{:x}", crate::clients::now_us()) }
+    pub fn new(ctx: &'a LiveContext, namespace: &'a str) -> Self {
+        Self { ctx, namespace, name: format!("gauntlet-backup-{:x}", gauntlet_cluster::clock::now_us()) }
     }
 
     pub fn place<'b>(&'b self, container: &'b str) -> ContainerRef<'b> {

@@ -3,8 +3,8 @@
 use super::pod::{self, AGENT, OwnPod, WITHIN};
 use crate::backups::archive;
 use gauntlet_cluster::images::PROGRAM;
+use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::{agent_pod, exec};
-use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_manifests::list;
 use gauntlet_stores::driver::restore::Files;
@@ -19,7 +19,7 @@ const TRANSIENT: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "p
 
 /// Fetches the files that were written to the volumes of a Job's pod after the time `since`, in seconds since 1970.
 /// Each path begins with the name of the volume.
-pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
+pub async fn of_job(ctx: &LiveContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
     let spec = json!(pod.spec);
     let volumes = writable(&spec, |_| true);
     let mut files = fetch(ctx, pod, &volumes, since).await?;
@@ -56,7 +56,7 @@ pub fn can_keep_files(spec: &Value) -> bool {
 }
 
 /// Renames files and directories on the volumes of a Job's pod. The paths are as [`of_job`] returns them.
-pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<String, String>) -> Result<(), Error> {
+pub async fn rename(ctx: &LiveContext, writer: &Pod, names: &BTreeMap<String, String>) -> Result<(), Error> {
     let namespace = writer.namespace().unwrap_or_default();
     let pod = OwnPod::new(ctx, &namespace);
     let spec = json!(writer.spec);
@@ -83,7 +83,7 @@ fn writable(spec: &Value, includes_container: impl Fn(&Value) -> bool) -> Vec<Va
     persistent.filter(is_written).cloned().collect()
 }
 
-async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {
+async fn fetch(ctx: &LiveContext, writer: &Pod, volumes: &[Value], since: i64) -> Result<Files, Error> {
     if volumes.is_empty() {
         return Ok(Files::new());
     }
@@ -102,7 +102,7 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
 
 /// Builds the spec of a helper pod that mounts the `volumes`. The helper has the same node, user and groups as the pod
 /// with this `spec`, because mounting a volume with a different `fsGroup` would change who may write to it.
-fn helper_pod_spec(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
+fn helper_pod_spec(ctx: &LiveContext, spec: &Value, volumes: &[Value]) -> Value {
     let names = volumes.iter().filter_map(|volume| volume["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));
     let mut agent = pod::idle_agent(ctx, &mounts.collect());

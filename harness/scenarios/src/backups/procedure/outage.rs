@@ -7,10 +7,11 @@ use gauntlet_checks::backup_survival::{BACKUP_SURVIVES, Survival};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::crash::CrashContainer;
+use gauntlet_faults::kinds::crash::CrashContainer;
+use gauntlet_faults::pods::ContainerId;
 use gauntlet_findings::Error;
-use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
+use gauntlet_model::{Capability, Situation};
 use gauntlet_recording::{Check, CheckResult, Control, Proof};
 use gauntlet_stores::driver::Members;
 use kube::ResourceExt;
@@ -22,7 +23,7 @@ use kube::ResourceExt;
 /// # Errors
 /// Gauntlet could not take a step.
 pub async fn back_up_without_servers<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>) -> Result<bool, Error> {
-    if !ctx.cluster().capabilities().contains(&CrashContainer::NEEDS) {
+    if !ctx.cluster().capabilities().contains(&Capability::CrashContainer) {
         ctx.note("no backup is tried while the servers are down: this cluster cannot keep containers down");
         return Ok(true);
     }
@@ -58,5 +59,5 @@ async fn back_up_during_outage<'a>(
 
 fn crashes(members: &Members<'_>) -> Vec<CrashContainer> {
     let names = members.pods().into_iter().filter(|pod| ready::is_ready(pod)).map(|pod| pod.name_any());
-    names.map(|pod| CrashContainer::new(members.namespace(), &pod, members.container(&pod))).collect()
+    names.map(|pod| CrashContainer::new(ContainerId::new(members.namespace(), &pod, members.container(&pod)))).collect()
 }

@@ -15,8 +15,9 @@ pub(super) use data::{is_cache, may_lose_all, promise_to_recover};
 pub(super) use servers::is_of_store;
 
 use super::period::{BETWEEN_FAULTS, PLANNED_STEPS, Period};
-use super::{Fleet, Histories, now_us};
+use super::{Fleet, Histories};
 use gauntlet_checks::judge::Judgement;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_findings::Error;
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_model::Situation;

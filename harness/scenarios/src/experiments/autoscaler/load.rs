@@ -2,20 +2,20 @@
 //! pods must become ready. This shows that quotas, nodes and placement rules leave room for that many pods.
 
 use super::pace;
-use super::target::{NoCpuAutoscaler, Target, record_absent, targets};
-use crate::clients::now_us;
+use crate::experiments::autoscaler::promised::check_of;
 use crate::experiments::recorder::Recorder;
 use gauntlet_checks::autoscalers::{MAXIMUM_STARTS, Maximum, READY_WITHIN, SCALES_OUT, STALLED_AFTER, ScaleUp};
 use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::startup::StartupCause;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::load::LoadPods;
+use gauntlet_faults::autoscaler::Autoscaler;
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::words::seconds;
-use gauntlet_findings::{Finding, built_in_check, findings};
+use gauntlet_findings::{Finding, findings};
 use gauntlet_recording::Subject;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -38,46 +38,30 @@ findings! {
 /// The timeout for reaching the maximum. By default, an autoscaler can at least double the number of pods every 15 s.
 const SCALED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
-const LOAD_FACTOR: u32 = 20;
-
 /// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
-///
-/// # Errors
-/// No autoscaler scales on CPU usage.
-pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
-    let snapshot = ctx.view().snapshot();
-    let targets = targets(ctx.deployed_objects(), &snapshot);
-    record_absent(ctx, SCALES_OUT, &built_in_check::SCALES);
-    if targets.is_empty() {
-        return Err(NoCpuAutoscaler.into());
-    }
+pub async fn testable(ctx: &ScenarioContext, targets: Vec<Autoscaler>) -> Vec<Autoscaler> {
     record_untested(ctx, &targets);
     for target in targets.iter().filter(|target| target.scale_up.is_null() && target.scale_down.is_null()) {
-        ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.autoscaler));
+        ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.name));
     }
     let mut testable_targets = Vec::new();
     for target in targets {
         if let Some(limited) = target.unreachable {
-            ctx.check_step(&target.check(ctx, SCALES_OUT), Err(UseIsLimited { limited }.into()));
+            ctx.check_step(&check_of(ctx, &target, SCALES_OUT), Err(UseIsLimited { limited }.into()));
             continue;
         }
         if let Err(why) = target.is_measured(ctx).await {
-            ctx.check_step(&target.check(ctx, SCALES_OUT), Err(why));
+            ctx.check_step(&check_of(ctx, &target, SCALES_OUT), Err(why));
             continue;
         }
         testable_targets.push(target);
     }
-    Ok(testable_targets)
-}
-
-pub fn fault(target: &Target) -> LoadPods {
-    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * LOAD_FACTOR)
+    testable_targets
 }
 
 /// Records a skipped check for each autoscaler that the contract promises but that is not among the `targets`.
 /// Otherwise its promise could pass just because another autoscaler with the same promise was tested.
-fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
+fn record_untested(ctx: &ScenarioContext, targets: &[Autoscaler]) {
     for scaler in ctx.overlay_contract().autoscalers() {
         let name = scaler.workload.name.as_str();
         if targets.iter().all(|target| target.scaled.name != name) {
@@ -87,62 +71,60 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     }
 }
 
-impl Target {
-    /// Waits until the autoscaler has scaled up and its maximum number of pods is ready, and returns what it has done.
-    pub async fn watch(&self, ctx: &ScenarioContext, recorder: &Recorder<'_>, began_us: u64) -> Answer {
-        let mut answer = Answer::default();
-        let name = &self.scaled.name;
-        let workload = self.workload();
-        let loaded_at = Duration::from_micros(now_us() - began_us);
-        let view = ctx.view();
-        let progress = ctx.progress();
-        let mut growth = Growth::new(self.scaled.replicas);
-        let settled = |snapshot: &Snapshot| {
-            let wanted = workload.counts(snapshot).map_or(0, |(_, wanted)| wanted);
-            let is_over = wanted >= self.maximum || growth.has_stalled(wanted, Instant::now());
-            if is_over { Ok(wanted) } else { Err(format!("{wanted} of {}", self.maximum)) }
-        };
-        let what = format!("{} pods of {name}", self.maximum);
-        let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
-        answer.input(ScaleUp { check: self.check(ctx, SCALES_OUT), before: self.scaled.replicas, wanted });
-        if wanted <= self.scaled.replicas {
-            return answer;
-        }
-        pace::since(ctx, recorder, self, began_us, loaded_at).into_iter().for_each(|pace| answer.input(pace));
-        if wanted < self.maximum {
-            let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
-            answer.result(self.check(ctx, MAXIMUM_STARTS).inconclusive(slow));
-        } else {
-            answer.input(self.await_maximum(ctx).await);
-        }
-        answer
+/// Waits until the autoscaler has scaled up and its maximum number of pods is ready, and returns what it has done.
+pub async fn watch(ctx: &ScenarioContext, target: &Autoscaler, recorder: &Recorder<'_>, began_us: u64) -> Answer {
+    let mut answer = Answer::default();
+    let name = &target.scaled.name;
+    let workload = target.workload();
+    let loaded_at = Duration::from_micros(now_us() - began_us);
+    let view = ctx.view();
+    let progress = ctx.progress();
+    let mut growth = Growth::new(target.scaled.replicas);
+    let settled = |snapshot: &Snapshot| {
+        let wanted = workload.counts(snapshot).map_or(0, |(_, wanted)| wanted);
+        let is_over = wanted >= target.maximum || growth.has_stalled(wanted, Instant::now());
+        if is_over { Ok(wanted) } else { Err(format!("{wanted} of {}", target.maximum)) }
+    };
+    let what = format!("{} pods of {name}", target.maximum);
+    let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
+    answer.input(ScaleUp { check: check_of(ctx, &target, SCALES_OUT), before: target.scaled.replicas, wanted });
+    if wanted <= target.scaled.replicas {
+        return answer;
     }
+    pace::since(ctx, recorder, target, began_us, loaded_at).into_iter().for_each(|pace| answer.input(pace));
+    if wanted < target.maximum {
+        let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: target.maximum });
+        answer.result(check_of(ctx, &target, MAXIMUM_STARTS).inconclusive(slow));
+    } else {
+        answer.input(await_maximum(ctx, target).await);
+    }
+    answer
+}
 
-    /// Waits until all pods that the autoscaler wants are ready.
-    async fn await_maximum(&self, ctx: &ScenarioContext) -> Maximum {
-        let workload = self.workload();
-        let view = ctx.view();
-        let mut last_seen = String::new();
-        let mut unready = UnreadyPods::default();
-        let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
-            None => Ok(()),
-            Some(shortfall) => {
-                unready.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
-                last_seen.clone_from(&shortfall);
-                Err(shortfall)
-            }
-        };
-        let what = format!("all pods of {} to be ready", self.scaled.name);
-        let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
-        let check = self.check(ctx, MAXIMUM_STARTS);
-        let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
-        Maximum {
-            check,
-            shortfall: ready.is_err().then_some(last_seen),
-            lacks_only_room: is_only_room_lacking(&problems),
-            quota: only_quota(&problems, unready.overdue(Instant::now())).cloned().map(Finding::from),
-            is_simulated: ctx.cluster().is_simulated(),
+/// Waits until all pods that the autoscaler wants are ready.
+async fn await_maximum(ctx: &ScenarioContext, target: &Autoscaler) -> Maximum {
+    let workload = target.workload();
+    let view = ctx.view();
+    let mut last_seen = String::new();
+    let mut unready = UnreadyPods::default();
+    let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
+        None => Ok(()),
+        Some(shortfall) => {
+            unready.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
+            last_seen.clone_from(&shortfall);
+            Err(shortfall)
         }
+    };
+    let what = format!("all pods of {} to be ready", target.scaled.name);
+    let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
+    let check = check_of(ctx, &target, MAXIMUM_STARTS);
+    let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
+    Maximum {
+        check,
+        shortfall: ready.is_err().then_some(last_seen),
+        lacks_only_room: is_only_room_lacking(&problems),
+        quota: only_quota(&problems, unready.overdue(Instant::now())).cloned().map(Finding::from),
+        is_simulated: ctx.cluster().is_simulated(),
     }
 }
 

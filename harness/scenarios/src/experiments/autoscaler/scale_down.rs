@@ -1,27 +1,24 @@
 //! Applies CPU load until an autoscaler has scaled up, and then removes the load. The autoscaler must scale down to its
 //! minimum, after its stabilization window and as fast as its policies allow, which takes minutes.
 
-use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets};
-use crate::clients::now_us;
+use super::promised::merged;
+use crate::experiments::autoscaler::promised::{check_of, promised_rules};
 use crate::experiments::recorder::Recorder;
 use gauntlet_checks::autoscalers::{Removals, SCALES_IN};
 use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_checks::scaling::is_disabled;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::load::{LoadPods, Scaled};
+use gauntlet_faults::autoscaler::Autoscaler;
+use gauntlet_faults::kinds::load::SCALED_DOWN;
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::words::seconds;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
-use gauntlet_model::Situation;
 use gauntlet_recording::Check;
 use serde_json::Value;
 use std::time::Duration;
-
-/// Autoscalers removed pods that were not needed any more.
-pub const SCALED_DOWN: Situation =
-    Situation::planned("scaled-down", "while autoscalers remove pods", "while autoscalers remove pods");
 
 findings! {
     ScaleDownDisabled = "scale-down-disabled" => "`selectPolicy: Disabled` prevents scale-down";
@@ -34,9 +31,6 @@ findings! {
         => format!("no pod was added within {} under load, so that none could be removed", seconds(*after_us));
 }
 
-/// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
-const LOAD_FACTOR: u32 = 4;
-
 /// The timeout for the first added pod. By default, an autoscaler adds pods as soon as it sees the load.
 const ADDED_WITHIN: Duration = Duration::from_secs(90);
 
@@ -44,36 +38,19 @@ const ADDED_WITHIN: Duration = Duration::from_secs(90);
 const LONGEST_SCALE_DOWN: Duration = Duration::from_secs(1500);
 
 /// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
-///
-/// # Errors
-/// No autoscaler scales on CPU usage.
-pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
-    let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
-    record_absent(ctx, SCALES_IN, &built_in_check::SCALES_DOWN);
-    if targets.is_empty() {
-        return Err(NoCpuAutoscaler.into());
-    }
+pub async fn testable(ctx: &ScenarioContext, targets: Vec<Autoscaler>) -> Vec<Autoscaler> {
     let mut testable = Vec::new();
     for target in targets {
         testable.extend(ScaleDownTest::prepare(ctx, target).await.map(|case| case.target));
     }
-    Ok(testable)
-}
-
-/// The fault that simulates load for this autoscaler. Healing the fault resets the replica count to the autoscaler's
-/// minimum, or to the original count if scale-down is disabled.
-pub fn fault(target: &Target) -> LoadPods {
-    let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
-    let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
-    let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
-    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * LOAD_FACTOR)
+    testable
 }
 
 /// Stops the load once pods were added, and waits for the scale-down.
 ///
 /// # Errors
 /// The load could not be removed.
-pub async fn watch(ctx: &ScenarioContext, recorder: &Recorder<'_>, target: Target) -> Result<Answer, Error> {
+pub async fn watch(ctx: &ScenarioContext, recorder: &Recorder<'_>, target: Autoscaler) -> Result<Answer, Error> {
     let mut answer = Answer::default();
     if let Some(case) = ScaleDownTest::prepare(ctx, target).await {
         case.watch(ctx, recorder, &mut answer).await?;
@@ -83,7 +60,7 @@ pub async fn watch(ctx: &ScenarioContext, recorder: &Recorder<'_>, target: Targe
 
 /// An autoscaler, and how it has to remove pods.
 struct ScaleDownTest {
-    target: Target,
+    target: Autoscaler,
     /// As in `spec.behavior.scaleDown`.
     rules: Value,
     check: Check,
@@ -91,13 +68,13 @@ struct ScaleDownTest {
 
 impl ScaleDownTest {
     /// Returns `None` if the result is already known without load, or cannot be determined.
-    async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
-        let mut check = target.check(ctx, SCALES_IN).when(SCALED_DOWN);
+    async fn prepare(ctx: &ScenarioContext, target: Autoscaler) -> Option<Self> {
+        let mut check = check_of(ctx, &target, SCALES_IN).when(SCALED_DOWN);
         if check.promise == built_in_check::SCALES.id {
             built_in_check::SCALES_DOWN.id.clone_into(&mut check.promise);
         }
         let mut promised = &Value::Null;
-        if let Some((promise, rules)) = target.promised_rules(ctx, "scaleDown") {
+        if let Some((promise, rules)) = promised_rules(ctx, &target, "scaleDown") {
             check.promise = promise.to_owned();
             promised = rules;
         }

@@ -2,12 +2,12 @@
 //! usage are below the targets, and must add pods once either is above. Each usage level needs only one evaluation by
 //! the autoscaler, because its status shows both the usage that it saw and its decision.
 
-use super::target::{Target, targets};
+use crate::experiments::autoscaler::promised::check_of;
 use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::thresholds::{Decisions, NoDecision, Step, THRESHOLDS};
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::load::LoadPods;
+use gauntlet_faults::autoscaler::Autoscaler;
 use gauntlet_findings::Error;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
 use std::fmt::{self, Display, Formatter};
@@ -20,30 +20,11 @@ const DECIDES_WITHIN: Duration = Duration::from_secs(60);
 /// evaluations.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
 
-/// The usage levels to try: first both resources below their promised targets, then each in turn above its target. A
-/// resource without a promise stays idle.
-fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
-    let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
-    // Exceed the target by more than the autoscaler's tolerance of 10 %, even after the autoscaler rounds the usage
-    // down.
-    let above = |target: u32| target * 115 / 100 + 2;
-    let low = Step { cpu: below(cpu), memory: below(memory), adds: false };
-    let by_cpu = cpu.map(|target| Step { cpu: above(target), adds: true, ..low });
-    let by_memory = memory.map(|target| Step { memory: above(target), adds: true, ..low });
-    [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
-}
-
-/// The steps for the autoscaler's promised targets. Empty if the contract has no target for it.
-fn promised_steps(ctx: &ScenarioContext, target: &Target) -> Vec<Step> {
-    let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
-    promised.map(|scaler| steps(scaler.cpu_percent, scaler.memory_percent)).unwrap_or_default()
-}
-
 /// The autoscalers that have promised targets, and get metrics.
-pub async fn testable(ctx: &ScenarioContext) -> Vec<Target> {
+pub async fn testable(ctx: &ScenarioContext, targets: Vec<Autoscaler>) -> Vec<Autoscaler> {
     let mut testable = Vec::new();
-    for target in targets(ctx.deployed_objects(), &ctx.view().snapshot()) {
-        let is_promised = !promised_steps(ctx, &target).is_empty();
+    for target in targets {
+        let is_promised = !target.promised_steps(ctx).is_empty();
         if is_promised && target.unreachable.is_none() && target.is_measured(ctx).await.is_ok() {
             testable.push(target);
         }
@@ -51,19 +32,13 @@ pub async fn testable(ctx: &ScenarioContext) -> Vec<Target> {
     testable
 }
 
-/// The fault that simulates a usage below the promised targets.
-pub fn fault(ctx: &ScenarioContext, target: &Target) -> Option<LoadPods> {
-    let low = *promised_steps(ctx, target).first()?;
-    Some(LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory))
-}
-
 /// Raises the usage above each promised target in turn, and returns the autoscaler's decisions.
 ///
 /// # Errors
 /// The load could not be simulated.
-pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<Answer, Error> {
+pub async fn observe(ctx: &ScenarioContext, target: &Autoscaler) -> Result<Answer, Error> {
     let mut answer = Answer::default();
-    let steps = promised_steps(ctx, target);
+    let steps = target.promised_steps(ctx);
     if steps.is_empty() {
         return Ok(answer);
     }
@@ -75,13 +50,13 @@ pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<Answer, E
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::at_timeout)));
     }
-    answer.input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
+    answer.input(Decisions { check: check_of(ctx, &target, THRESHOLDS), decisions });
     Ok(answer)
 }
 
 /// Waits for the autoscaler's decision at this usage: whether it adds pods.
-async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, TimedOut<Undecided>> {
-    let what = format!("{} to decide at {step}", target.autoscaler);
+async fn await_decision(ctx: &ScenarioContext, target: &Autoscaler, step: Step) -> Result<bool, TimedOut<Undecided>> {
+    let what = format!("{} to decide at {step}", target.name);
     let adds = ctx.poll_until(&what, DECIDES_WITHIN, || read_decision(ctx, target, step)).await?;
     if adds || !step.adds {
         return Ok(adds);
@@ -98,8 +73,8 @@ async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> R
     }
 }
 
-async fn read_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, Undecided> {
-    let status = target.status(ctx).await.map_err(Undecided::Unclear)?;
+async fn read_decision(ctx: &ScenarioContext, target: &Autoscaler, step: Step) -> Result<bool, Undecided> {
+    let status = target.status(ctx).await.map_err(|NotYet(why)| Undecided::Unclear(why))?;
     let pods = target.workload().counts(&ctx.view().snapshot());
     decision(&status, step, target.scaled.replicas, pods)
 }
@@ -168,6 +143,7 @@ impl Display for Undecided {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_checks::thresholds::steps;
     use serde_json::{from_value, json};
 
     const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };

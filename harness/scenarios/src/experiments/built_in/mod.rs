@@ -7,10 +7,14 @@ mod promises;
 use crate::experiments::certificate::section::Renewal;
 use crate::experiments::drain::member_down::replicated_sets;
 use crate::experiments::experiment::file;
-use crate::experiments::schedule::{Action, Fault, Feature, Placeholder, Schedule, SetUp, Step, Target, WorkloadSet};
+use crate::experiments::placement::shards;
+use crate::experiments::schedule::{Action, Feature, Placeholder, Schedule, SetUp, Step, WorkloadSet};
+use crate::replication;
 use futures::future::BoxFuture;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_engine::{Plan, Scenario, ScenarioContext, any_of};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_model::Capability;
 use gauntlet_model::contract::OverlayContract;
@@ -18,8 +22,7 @@ use gauntlet_model::contract::section::Section;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::Info;
 use gauntlet_recording::scenario::ClusterNeed;
-use gauntlet_stores::driver::{self, placement, survey};
-use gauntlet_stores::stores::warnings;
+use gauntlet_stores::driver::{self, survey};
 use index::{INDEX, Listed};
 use std::sync::LazyLock;
 
@@ -119,7 +122,7 @@ impl Scenario for BuiltIn {
         let mut plans: Vec<Plan<'a>> =
             self.entries.iter().flat_map(|entry| file::plans(deployment, entry, &applies_to)).collect();
         if self.entries.iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
-            plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(warnings::plans));
+            plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(replication::plans));
         }
         if let Some(stores) = &self.listed.stores {
             return any_of(plans, NoStore { store_type: &stores.words });
@@ -163,7 +166,7 @@ impl Scenario for BuiltIn {
 
     fn leftover<'a>(&'a self, ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
         let takes_node = self.moving_faults().any(Fault::is_node_outage);
-        Box::pin(async move { if takes_node { placement::why_node_is_needed(ctx).await } else { None } })
+        Box::pin(async move { if takes_node { shards::why_node_is_needed(ctx).await } else { None } })
     }
 }
 

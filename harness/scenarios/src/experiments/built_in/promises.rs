@@ -3,12 +3,14 @@
 
 use crate::experiments::certificate::section::Renewal;
 use crate::experiments::drain::floor;
-use crate::experiments::experiment::placeholders::{NoWorkersPromised, NothingWrites};
+use crate::experiments::experiment::placeholders::NoWorkersPromised;
 use crate::experiments::long_running_pods::has_long_running_pods;
 use crate::experiments::replacement::helm::NoChart;
-use crate::experiments::schedule::{Fault, Placeholder, Schedule, WorkloadSet};
+use crate::experiments::schedule::{Placeholder, Schedule, WorkloadSet};
 use crate::experiments::{autoscaler, calls};
 use gauntlet_checks::experiment::quorums;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::fill_volumes::NothingWrites;
 use gauntlet_findings::{Finding, built_in_check, findings};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::reference::Ref;

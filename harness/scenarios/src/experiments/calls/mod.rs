@@ -1,4 +1,4 @@
-//! Finds which workloads of the running deployment call which others, and builds the faults that disturb these calls.
+//! Finds which workloads of the running deployment call which others.
 //!
 //! - `edges`: extracts dependencies from the connection graph, and groups those that can be disrupted together
 //! - `probes`: how long the probes of pods tolerate a failure, and which containers they have killed
@@ -8,18 +8,13 @@ pub mod probes;
 
 use edges::Dependency;
 use gauntlet_cluster::images::is_substitute;
-use gauntlet_cluster::ready::is_finished;
-use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::traffic::DisturbTraffic;
+use gauntlet_faults::kinds::calls::declared_ports;
 use gauntlet_findings::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, SURVIVES_DEPENDENCIES};
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::connections::{Edge, Peer};
 use gauntlet_model::contract::OverlayContract;
-use kube::ResourceExt;
-use std::collections::BTreeSet;
 
 findings! {
     pub NoDependencies = "no-dependencies" => "no workload that runs its real program is known to call another one";
@@ -79,37 +74,8 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
             || !containers.any(|container| is_substitute(container, &ctx.overlay_contract().contract.images))
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_testable), &ctx.workloads);
-    Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
-}
-
-/// The dependency's ports. If it names none, all ports of its callee.
-fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
-    if !dependency.ports.is_empty() {
-        return dependency.ports.clone();
-    }
-    let all = Manifest::rendered(ctx.deployed_objects());
-    let callee = &dependency.callee;
-    let manifests = Manifests::new(&all);
-    let found = manifests
-        .workloads
-        .iter()
-        .filter(|workload| (workload.namespace, workload.name) == (&callee.namespace, &callee.name));
-    found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
-}
-
-/// The current pods of a workload.
-pub fn parties(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Party> {
-    let snapshot = ctx.view().snapshot();
-    let staying = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
-    staying.map(|pod| Party::pod(&workload.namespace, pod.name_any())).collect()
-}
-
-/// The fault that has this effect on the calls from all pods of the caller to all pods of the callee.
-pub fn disturbed(ctx: &ScenarioContext, dependency: &Dependency, effect: Effect) -> DisturbTraffic {
-    let from = parties(ctx, &dependency.caller);
-    let to = parties(ctx, &dependency.callee);
-    // A refusal or reset applies in both directions, so that both ends of a connection are reset.
-    let both_ways = matches!(effect, Effect::Refuse | Effect::Reset);
-    DisturbTraffic::new(TrafficFault { from, to, both_ways, ports: Vec::from_iter(ports(ctx, dependency)), effect })
-        .following(vec![dependency.caller.clone()], vec![dependency.callee.clone()])
+    Ok(found
+        .into_iter()
+        .filter(|dependency| !dependency.ports.is_empty() || !declared_ports(ctx, &dependency.callee).is_empty())
+        .collect())
 }

@@ -6,7 +6,7 @@ use gauntlet_cluster::running::containers_and_sidecars;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::crash::status_of;
+use gauntlet_faults::pods::status_of;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::{Container, Event, Pod, Probe};

@@ -1,12 +1,12 @@
 //! Finds the ports that present a certificate from a Secret, by connecting to them.
 
-use super::secrets::{File, files};
 use futures::{StreamExt, TryStreamExt, stream};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::presented::{self, Chain, TlsPreamble};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::kinds::renew_certificate::{File, files};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use gauntlet_manifests::{Manifest, Manifests};

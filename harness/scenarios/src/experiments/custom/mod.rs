@@ -6,9 +6,10 @@ pub mod files;
 pub mod names;
 
 use crate::experiments::experiment::file;
-use crate::experiments::schedule::{Action, Fault, Impact, Schedule, SetUp};
+use crate::experiments::schedule::{Action, Impact, Schedule, SetUp};
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_engine::{Plan, Scenario, any_of};
+use gauntlet_faults::Fault;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_model::Capability;

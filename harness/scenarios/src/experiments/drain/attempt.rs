@@ -1,8 +1,8 @@
 //! Evicts the pods of a PDB on purpose. The API must grant the evictions that the PDB allows, and refuse one more.
 
-use crate::clients::now_us;
 use crate::experiments::eviction::pdbs::{allowed, selects};
 use gauntlet_checks::disruption::{self, Evictions, Late};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;

@@ -7,8 +7,8 @@ use crate::experiments::eviction::pdbs::selects;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::crash::CrashContainer;
 use gauntlet_findings::{Error, findings};
+use gauntlet_model::Capability;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::workload::{WorkloadEntry, WorkloadKind};
 use gauntlet_stores::driver::watch;
@@ -50,7 +50,7 @@ impl MemberDown {
         if groups.is_empty() {
             return Ok(None);
         }
-        if !ctx.cluster().capabilities().contains(&CrashContainer::NEEDS) {
+        if !ctx.cluster().capabilities().contains(&Capability::CrashContainer) {
             ctx.remark(NoMemberWasDown { why: "this cluster cannot keep a container down".to_owned() });
             return Ok(None);
         }

@@ -6,8 +6,8 @@
 pub mod pdbs;
 pub(crate) mod spare_node;
 
-use crate::clients::now_us;
 use gauntlet_checks::disruption::{Drain, DrainResult};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::nodes::{DrainOutcome, empty, pods_to_evict};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;

@@ -20,7 +20,7 @@ pub(super) fn of_deployment(ctx: &ScenarioContext) -> Facts<'_> {
     let has_renewals = deployment.entries::<Renewal>().next().is_some();
     let single = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas == 1 && !has_renewals);
     Facts {
-        scenario: ctx.scenario(),
+        scenario: ctx.scenario,
         deployment,
         workers: ctx.cluster().workers().len(),
         zones: node_loss::zones(&ctx.view().snapshot(), ctx.cluster().workers()),

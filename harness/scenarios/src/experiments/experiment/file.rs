@@ -5,24 +5,24 @@ use super::running::RunningExperiment;
 use super::{placeholders, preconditions, subject};
 use crate::clients::{Client, Load, Started, start_all};
 use crate::experiments::drain::floor::{self, Floor};
-use crate::experiments::fault::victims::RolesUnknown;
 use crate::experiments::replacement::configuration::Configuration;
 use crate::experiments::replacement::helm::{self, NoChart};
-use crate::experiments::schedule::{
-    Action, Condition, Fault, Feature, Impact, Placeholder, STORE, Schedule, SetUp, Step, Target, without_namespace,
-};
+use crate::experiments::schedule::{Action, Condition, Feature, Impact, Placeholder, STORE, Schedule, SetUp, Step};
+use crate::replication;
 use futures::FutureExt;
 use gauntlet_checks::experiment::Source;
 use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_cluster::host::programs;
 use gauntlet_engine::{Plan, ScenarioContext};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::{RolesUnknown, without_namespace};
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{Error, findings, suggest};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::Subject;
 use gauntlet_recording::verdict::MissingCapability;
-use gauntlet_stores::driver::replicated::Question;
 use gauntlet_stores::driver::{Members, replicated};
 
 findings! {
@@ -135,7 +135,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     }
     // Clients might hang on a store whose replicas do not follow, and their error would hide the real cause.
     if let Some(members) = members.filter(|_| expects_replicas(ctx, entry, store))
-        && !Question::new(members).is_replicating(promise).await
+        && !replication::is_replicating(ctx, members, promise).await
     {
         return Ok(());
     }

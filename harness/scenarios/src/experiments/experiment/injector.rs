@@ -4,35 +4,41 @@ use super::actions::lacking;
 use super::running::RunningExperiment;
 use super::selection::Selection;
 use super::stage::Stage;
-use super::{roles, settling, situations};
-use crate::clients::now_us;
+use super::{roles, settling, work};
 use crate::experiments::drain::member_down::await_absence;
-use crate::experiments::fault::{Injection, ResolvedTargets, Site, Work, files, victims};
 use crate::experiments::schedule::timeline::Injector;
-use crate::experiments::schedule::{CallsAre, Condition, Fault, Step, without_namespace};
+use crate::experiments::schedule::{Condition, Step};
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_checks::experiment::recording::{Call, InjectedFault};
 use gauntlet_checks::experiment::terms::Terms;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ready, running};
+use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::experiment::Ongoing;
-use gauntlet_faults::rollout_history;
+use gauntlet_faults::kind::{Chosen, Injection, Site, Work};
+use gauntlet_faults::kinds::calls::CallsAre;
+use gauntlet_faults::kinds::damage_files::DamageStays;
+use gauntlet_faults::victims::{self, without_namespace};
+use gauntlet_faults::{Fault, rollout_history};
 use gauntlet_findings::{Error, findings};
 use gauntlet_model::proposal::flow;
-use gauntlet_recording::{Check, Subject};
+use gauntlet_recording::{Check, Proof, Subject};
 use kube::ResourceExt;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 findings! {
+    DamageMayBeUnread = "damage-may-be-unread"
+        => "the member is ready despite the damaged files, and other members may have answered the clients' reads";
     ConditionNotMet { message: String } = "condition-not-met"
         => format!("a condition of the schedule was never met: {message}");
 }
 
 /// The injected faults that make up one fault of a schedule, such as one crash for each targeted pod.
-type Parts = Vec<Ongoing<Box<dyn gauntlet_faults::Fault>>>;
+type Parts = Vec<Ongoing>;
 
 pub(super) struct LiveInjector<'a> {
     experiment: &'a RunningExperiment<'a>,
@@ -167,11 +173,11 @@ impl Injector for LiveInjector<'_> {
         let ctx = self.experiment.ctx;
         let resolved = self.selection.resolve(index).await?;
         let fault = &self.step.faults[index].fault;
-        let site = Site { ctx, fleet: &self.experiment.fleet, resolved: &resolved };
+        let site = Site { ctx, runner: self.experiment, chosen: &resolved };
         let Injection { parts, work, rolled_back } = fault.prepare(site).await?;
         self.state().rolled_back.insert(index, rolled_back);
         self.state().work.extend(work.map(|work| (index, work)));
-        ctx.save_endangered_logs(parts.iter().map(|part| part.disturbance()).collect()).await;
+        ctx.save_endangered_logs(&parts).await;
         self.experiment.recorder.sample_cluster();
         let recorded = self.experiment.recorder.write(|recording| {
             recording.faults.push(injected(fault, &resolved));
@@ -207,13 +213,13 @@ impl Injector for LiveInjector<'_> {
             .flat_map(|timed| timed.conditions())
             .any(|awaited| Some(awaited) == stalled_condition.as_ref())
         {
-            work.until_refused(self.experiment, self.terms).await?;
+            work::until_refused(&work, self.experiment, self.terms).await?;
             self.state().stalled.insert(index);
             let fault_ended_by_stall =
                 self.step.faults.iter().position(|timed| timed.timing.until == stalled_condition);
             self.await_restart(fault_ended_by_stall).await;
         }
-        work.complete(self.stage, self.terms, &self.check).await
+        work::complete(work, self.stage, self.terms, &self.check).await
     }
 
     async fn heal(&self, index: usize) -> Result<(), Error> {
@@ -235,7 +241,7 @@ impl Injector for LiveInjector<'_> {
         for part in std::mem::take(&mut *self.parts[index].lock().await) {
             proofs.push(async move {
                 let proof = self.experiment.ctx.prove_healing(part).await;
-                files::record_kept_damage(self.experiment.ctx, &proof);
+                record_kept_damage(self.experiment.ctx, &proof);
                 self.record(index, |fault| *fault.healed_us.get_or_insert_with(now_us));
             });
         }
@@ -281,18 +287,18 @@ impl Injector for LiveInjector<'_> {
 }
 
 /// The record of a fault that is injected now.
-fn injected(fault: &Fault, resolved: &ResolvedTargets) -> InjectedFault {
+fn injected(fault: &Fault, resolved: &Chosen) -> InjectedFault {
     let shape = fault.shape();
     let call = match fault {
-        Fault::Calls(calls) => situations::of_calls(&[calls]).map(|situation| Call {
+        Fault::Calls(calls) => Some(Call {
             caller: without_namespace(&calls.from).to_owned(),
             callee: without_namespace(&calls.to).to_owned(),
-            situation,
+            situation: calls.situation_with(&[]),
             is_unanswered: matches!(calls.are, CallsAre::Unanswered),
         }),
         _ => None,
     };
-    let targets = if let Fault::RenewCertificate(secret) = fault { vec![secret.as_str()] } else { fault.workloads() };
+    let targets = if let Fault::RenewCertificate(secret) = fault { vec![secret.0.as_str()] } else { fault.workloads() };
     let named = fault.workloads().into_iter().map(without_namespace);
     let mut workloads: Vec<String> = named.map(str::to_owned).collect();
     for victim in &resolved.victims {
@@ -314,5 +320,15 @@ fn injected(fault: &Fault, resolved: &ResolvedTargets) -> InjectedFault {
         effective_us: injected_us,
         healing_us: None,
         healed_us: None,
+    }
+}
+
+/// Records a gap in test coverage if a member still has its damaged files after the fault was healed. The clients may
+/// never have read the damaged data.
+fn record_kept_damage(ctx: &ScenarioContext, healing: &Proof) {
+    if let Proof::Shown(finding) = healing
+        && let Some(DamageStays { pod }) = finding.read()
+    {
+        ctx.record_gap(Subject::entry(format!("the content of the damaged files of {pod}")), DamageMayBeUnread.into());
     }
 }

@@ -1,10 +1,10 @@
 //! Finds the pods that have a role at this moment.
 
 use super::running::RunningExperiment;
-use crate::experiments::fault::Target;
-use crate::experiments::fault::victims::{Victim, members, pods, refers_to, store_of, workload};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::{Victim, members, pods, refers_to, store_of, workload};
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::Seed;
 use gauntlet_stores::driver::Members;

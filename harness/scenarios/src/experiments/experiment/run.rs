@@ -9,12 +9,15 @@ use super::stage::Stage;
 use super::turn::Turn;
 use super::{actions, situations, subject};
 use crate::clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
-use crate::experiments::schedule::{self, Action, Fault, Impact, Limits, Schedule, Step, Target};
+use crate::experiments::schedule::{self, Action, Impact, Limits, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_checks::experiment::terms::{DRAINED, StatedLimits, Terms};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_faults::test_changes::TestChanges;
+use gauntlet_faults::Fault;
+use gauntlet_faults::procedures::test_changes::TestChanges;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::without_namespace;
 use gauntlet_findings::built_in_check::{ROLLS_BACK, UPGRADES};
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, findings};
@@ -27,6 +30,7 @@ use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::Question;
 use kube::ResourceExt;
 use std::collections::VecDeque;
+use std::sync::Arc;
 use tokio::sync::watch;
 
 findings! {
@@ -91,7 +95,7 @@ impl Run<'_> {
         }
         let earlier_results = ctx.results().len();
         fleet.enter(BETWEEN_FAULTS, vec![]);
-        let mut changes = ctx.inject(TestChanges {}, control.clone()).await?;
+        let mut changes = ctx.inject(Arc::new(TestChanges {}), control.clone()).await?;
         self.take_in_order(stage, steps).await?;
         if self.entry.impact == Impact::ZeroDowntime || !self.entry.services.is_empty() {
             // The clients' limits also apply to the aftermath of the last step, such as a rollout that it started, so
@@ -235,8 +239,8 @@ impl Run<'_> {
         let members = self.store.filter(|_| !step.checks.is_empty())?;
         let [only] = &step.faults[..] else { return None };
         let is_member = |target: &Target| match target {
-            Target::Pod(pod) => members.names().iter().any(|name| name == schedule::without_namespace(pod)),
-            _ => target.workload().is_some_and(|name| members.store.runs_in(schedule::without_namespace(name))),
+            Target::Pod(pod) => members.names().iter().any(|name| name == without_namespace(pod)),
+            _ => target.workload().is_some_and(|name| members.store.runs_in(without_namespace(name))),
         };
         only.fault.pods()?.0.iter().all(is_member).then_some((members, &only.fault))
     }
@@ -295,7 +299,7 @@ fn learn_requests(ctx: &ScenarioContext, entry: &Schedule) {
 /// The file cannot be written.
 pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
     learn_requests(ctx, replay);
-    let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug()));
+    let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug));
     let mut text = ctx.redactor.values(&schedule::print(replay, &ctx.redactor));
     if text.contains(REDACTED) {
         text.insert_str(

@@ -5,13 +5,20 @@ use super::facts;
 use super::reversals::Reversals;
 use crate::clients::inventories::{ExperimentProgress, Inventories};
 use crate::clients::{Fleet, Load, Started};
+use crate::experiments::calls;
 use crate::experiments::drain::floor::Floor;
 use crate::experiments::recorder::Recorder;
 use crate::experiments::replacement::configuration::Configuration;
+use async_trait::async_trait;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::traffic::Party;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::kind::{PreparedRelease, Runner, WhichRelease};
 use gauntlet_findings::Error;
 use gauntlet_recording::Control;
 use gauntlet_recording::event::Phase;
+use gauntlet_stores::clients::{inferred, pods};
+use std::collections::BTreeSet;
 
 /// What the steps of an experiment share.
 pub struct RunningExperiment<'a> {
@@ -68,5 +75,36 @@ impl<'a> RunningExperiment<'a> {
         ctx.phase(Phase::Judge);
         self.recorder.conclude(&histories.by_client).await;
         Ok(())
+    }
+}
+
+#[async_trait]
+impl Runner for RunningExperiment<'_> {
+    async fn callees(&self, callers: &BTreeSet<WorkloadRef>) -> Result<Vec<WorkloadRef>, Error> {
+        let all = calls::find(self.ctx).await?.into_iter();
+        Ok(all.filter(|call| callers.contains(&call.caller)).map(|call| call.callee).collect())
+    }
+
+    fn clients(&self) -> Vec<Party> {
+        self.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod)).collect()
+    }
+
+    async fn release(&self, which: WhichRelease) -> Result<PreparedRelease, Error> {
+        let ctx = self.ctx;
+        match which {
+            WhichRelease::Deployed => Ok(ctx.upgrade_to(ctx.deployed_release(), vec![])),
+            WhichRelease::RolledBack if ctx.deployed_release().charts().is_empty() => {
+                Err(Error::input("`helm-rollback` needs a chart, and Helm has installed nothing of this deployment"))
+            }
+            WhichRelease::RolledBack => Ok(ctx.helm_rollback()),
+            WhichRelease::Next => {
+                let release = ctx.next_release()?;
+                ctx.prepare_release(release).await?;
+                // The new release's NetworkPolicies might block Gauntlet's clients, so further ones admit them.
+                let policies = release.objects.iter().filter(|object| object["kind"] == "NetworkPolicy").cloned();
+                let targets = [ctx.endpoints.to_vec(), inferred::targets(ctx.overlay_contract(), &release.objects)];
+                Ok(ctx.upgrade_to(release, pods::policies_of_services(&targets.concat(), &Vec::from_iter(policies))))
+            }
+        }
     }
 }

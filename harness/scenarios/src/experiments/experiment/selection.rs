@@ -2,13 +2,17 @@
 
 use super::roles::VictimSearch;
 use super::running::RunningExperiment;
-use crate::experiments::fault::ResolvedTargets;
-use crate::experiments::fault::victims::{self, Victim};
-use crate::experiments::schedule::{Fault, Step, Target, Targets};
+use crate::experiments::placement::shards;
+use crate::experiments::schedule::Step;
+use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kind::Chosen;
+use gauntlet_faults::target::{Target, Targets};
+use gauntlet_faults::victims::{self, Victim};
 use gauntlet_findings::Error;
 use gauntlet_model::proposal::flow;
+use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};
-use gauntlet_stores::driver::{Members, placement};
 use kube::ResourceExt;
 use parking_lot::Mutex;
 use serde_json::json;
@@ -20,7 +24,7 @@ pub struct Selection<'a> {
     pub step: &'a Step,
     /// How many turns came before this one.
     pub number: usize,
-    resolved: Mutex<BTreeMap<usize, ResolvedTargets>>,
+    resolved: Mutex<BTreeMap<usize, Chosen>>,
     healed: Mutex<BTreeSet<usize>>,
 }
 
@@ -33,7 +37,7 @@ impl<'a> Selection<'a> {
     ///
     /// # Errors
     /// No pod has had the role of a target in time.
-    pub(super) async fn resolve(&self, index: usize) -> Result<ResolvedTargets, Error> {
+    pub(super) async fn resolve(&self, index: usize) -> Result<Chosen, Error> {
         if let Some(resolved) = self.resolved.lock().get(&index) {
             return Ok(resolved.clone());
         }
@@ -48,11 +52,11 @@ impl<'a> Selection<'a> {
             Some(targets) => self.find(index, targets, &[]).await?,
             None => vec![],
         };
-        let other_side = match fault {
-            Fault::Partition(partition) => self.find(index, &partition.from, &victims).await?,
-            _ => vec![],
+        let other_side = match fault.kind().other_side() {
+            Some(targets) => self.find(index, targets, &victims).await?,
+            None => vec![],
         };
-        let resolved = ResolvedTargets::new(self.experiment.ctx, fault, victims, other_side)?;
+        let resolved = chosen(self.experiment.ctx, fault, victims, other_side)?;
         self.resolved.lock().insert(index, resolved.clone());
         Ok(resolved)
     }
@@ -110,7 +114,7 @@ impl<'a> Selection<'a> {
             |store: &&_| replicated::election(ctx.overlay_contract(), store) == Some(Election::ByPrimaries);
         let Some(store) = store.filter(is_sharded) else { return Ok(vec![]) };
         let members = Members::new(ctx, store)?;
-        let layout = placement::layout(members, Question::new(members).status().await);
+        let layout = shards::layout(members, Question::new(members).status().await);
         let mut primaries = layout.status.primaries();
         primaries.retain(|pod| members.is_on_worker(pod) && layout.obstacle(members.node_of(pod).as_slice()).is_none());
         Ok(primaries)
@@ -131,4 +135,26 @@ impl<'a> Selection<'a> {
         let has_process = victim.is_running() || !this_fault.suspends();
         !is_taken && has_process && (this_fault.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
     }
+}
+
+/// Adds the nodes and the workloads of a fault to its victims.
+fn chosen(
+    ctx: &ScenarioContext,
+    fault: &Fault,
+    victims: Vec<Victim>,
+    other_side: Vec<Victim>,
+) -> Result<Chosen, Error> {
+    let mut nodes = BTreeSet::new();
+    if let Some(targets) = fault.nodes() {
+        let named = targets.0.iter().filter(|target| matches!(target, Target::Node(_)));
+        nodes.extend(named.map(|node| node.name().to_owned()));
+        nodes.extend(victims.iter().filter_map(Victim::node).cloned());
+    }
+    let workers = ctx.cluster().workers();
+    if let Some(node) = nodes.iter().find(|node| !workers.contains(node)) {
+        let hint = format!("the nodes that may are {}", workers.join(", "));
+        return Err(Error::harness(format!("{node} is no node that may be disturbed")).hint(hint));
+    }
+    let workloads = fault.workloads().into_iter().map(|name| victims::workload(ctx, name)).collect::<Result<_, _>>()?;
+    Ok(Chosen { victims, other_side, nodes: Vec::from_iter(nodes), workloads })
 }

@@ -1,11 +1,13 @@
 //! How results describe a step. That follows from the step's faults.
 
-use crate::experiments::autoscaler;
-use crate::experiments::schedule::{Calls, CallsAre, Fault, Placeholder, Step, Target, WorkloadSet, without_namespace};
+use crate::experiments::schedule::{Placeholder, Step, WorkloadSet};
 use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_checks::experiment::terms::{DRAINED, MEMBER_DOWN};
 use gauntlet_cluster::node_loss;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::without_namespace;
 use gauntlet_findings::words::list;
 use gauntlet_model::Situation;
 
@@ -15,18 +17,8 @@ const NODE_FROZEN: Situation = Situation::unplanned("node-frozen", "while a node
 const ISOLATED: Situation =
     Situation::unplanned("node-isolated", "while a node is partitioned", "after a node was partitioned");
 const ZONE_LOST: Situation = Situation::unplanned("zone-lost", "while a zone is down", "after the loss of a zone");
-const REAPPLIED: Situation =
-    Situation::planned("reapplied", "while the release is applied again", "after the release was applied again");
-const API_AWAY: Situation =
-    Situation::unplanned("api-away", "while the API server is down", "after the API server was down");
-const DNS_AWAY: Situation = Situation::unplanned("dns-away", "during the DNS outage", "after the DNS outage");
-const RELEASE_FAILED: Situation =
-    Situation::planned("release-failed", "while bad releases are rolled out", "after the rollback of a bad release");
-const RENEWED: Situation =
-    Situation::planned("renewed", "while certificates are renewed", "after certificates were renewed");
 const WORKERS_KILLED: Situation =
     Situation::unplanned("workers-killed", "while workers are killed", "after the loss of workers");
-const ROLLED_BACK: Situation = Situation::planned("rolled-back", "during `helm rollback`", "after `helm rollback`");
 const POWER_LOSS: Situation = Situation::unplanned("power-loss", "after a power loss", "after a power loss");
 
 /// The situation of a step that has checks or a `placeholder`. Other steps are identified only by their number.
@@ -56,46 +48,11 @@ pub(super) fn of_step(ctx: &ScenarioContext, step: &Step, placeholder: Option<&P
         (Fault::StopNodeOf(_), _) if is_lone && is_zone(ctx, &nodes) => ZONE_LOST,
         (Fault::StopNodeOf(_), _) if is_lone && !nodes.is_empty() => Situation::NodeLost,
         (_, None) if step.checks.is_empty() && step.faults.len() > 1 => return None,
-        (Fault::Reapply, _) => REAPPLIED,
-        (Fault::Upgrade, _) => Situation::Upgraded,
-        (Fault::HelmRollback, _) => ROLLED_BACK,
+        (Fault::Reapply | Fault::Upgrade | Fault::HelmRollback, _) => fault.properties().situation?,
         (_, None) if step.checks.is_empty() => return None,
-        (Fault::ApiOutage | Fault::ApiOutageAfterKill(_), _) => API_AWAY,
-        (Fault::DnsOutage, _) => DNS_AWAY,
-        (Fault::Calls(_), _) => of_calls(&step.calls().collect::<Vec<_>>())?,
-        (Fault::FillVolumesOf(_), _) => {
-            let volumes = format!("the volumes of {}", names());
-            Situation::described(
-                "volumes-full",
-                format!("while {volumes} are full"),
-                format!("after {volumes} were full"),
-            )
-        }
-        (Fault::Restart(_), _) => Situation::Restarted,
-        (Fault::BadRelease(_) | Fault::FailMigrations, _) => RELEASE_FAILED,
-        (Fault::RenewCertificate(_), _) => RENEWED,
-        (Fault::CpuLoad(_) | Fault::LoadBelowTarget(_), _) => autoscaler::LOADED,
-        (Fault::ModerateCpuLoad(_), _) => autoscaler::SCALED_DOWN,
-        _ => return None,
+        (Fault::Calls(first), _) => first.situation_with(&Vec::from_iter(step.calls().skip(1))),
+        _ => fault.properties().situation?,
     })
-}
-
-/// The situation for disturbed calls. The first entry decides which kind of disturbance is named.
-pub(super) fn of_calls(calls: &[&Calls]) -> Option<Situation> {
-    let ends = |calls: &&Calls| format!("from {} to {}", without_namespace(&calls.from), without_namespace(&calls.to));
-    let ends = list(&calls.iter().map(ends).collect::<Vec<_>>());
-    let (kind, what, how) = match calls.first()?.are {
-        CallsAre::Delayed(delay) => ("dependency-slow", "calls", format!("delayed by {delay}")),
-        CallsAre::Lossy(_) => ("dependency-slow", "connections", "lossy".to_owned()),
-        CallsAre::Refused => ("dependency-away", "connections", "refused".to_owned()),
-        CallsAre::Unanswered => ("dependency-away", "connections", "unanswered".to_owned()),
-        CallsAre::Reset => ("dependency-away", "connections", "reset".to_owned()),
-    };
-    Some(Situation::described(
-        kind,
-        format!("while {what} {ends} are {how}"),
-        format!("after {what} {ends} were {how}"),
-    ))
 }
 
 /// The nodes that a step names.

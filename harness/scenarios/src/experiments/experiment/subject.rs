@@ -1,10 +1,12 @@
 //! Selects the stores for which an experiment runs, and specializes the experiment for one store.
 
-use crate::experiments::fault::victims::name_of_store;
-use crate::experiments::schedule::{Fault, Feature, STORE, Schedule, Step, StoreFilter, Target};
+use crate::experiments::schedule::{Feature, STORE, Schedule, Step, StoreFilter};
 use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_checks::input::Model;
 use gauntlet_engine::Plan;
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::name_of_store;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::yaml;

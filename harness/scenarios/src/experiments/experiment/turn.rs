@@ -6,19 +6,18 @@ use super::samplers::{self, Moment};
 use super::selection::Selection;
 use super::stage::Stage;
 use super::{actions, settling};
-use crate::clients::tool::ToolPod;
-use crate::clients::{Client, SERVED_WITHIN};
-use crate::experiments::fault::{dns, releases, victims};
+use crate::clients::SERVED_WITHIN;
 use crate::experiments::replacement::configuration::Configuration;
 use crate::experiments::replacement::new_client::dismiss_refused;
 use crate::experiments::schedule::timeline::{StopReason, Timeline};
-use crate::experiments::schedule::{Action, Fault, Step};
+use crate::experiments::schedule::{Action, Step};
 use futures::FutureExt;
 use futures::future::try_join;
 use gauntlet_checks::experiment::Source;
 use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_checks::kinds::STEADY_STATE;
+use gauntlet_faults::{Fault, victims};
 use gauntlet_findings::Error;
 use gauntlet_model::Situation;
 use gauntlet_recording::Check;
@@ -122,10 +121,9 @@ impl<'a> Turn<'a> {
         let RunningExperiment { ctx, fleet, recorder, .. } = self.experiment();
         let step = self.step();
         let is_first = self.selection.number == 0;
-        // Start the probe pods anew for each step, since a drain in an earlier step would have evicted them.
-        let probe_pod = self.start_probe_pods().await?;
-        if !is_first && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
-            releases::await_old_pods(ctx).await;
+        let mut probe_pods = Vec::new();
+        for timed in &step.faults {
+            probe_pods.extend(timed.fault.kind().before_step(ctx).await?);
         }
         fleet.enter(self.terms.situation.clone(), self.terms.limits.clone());
         if !is_first {
@@ -134,7 +132,7 @@ impl<'a> Turn<'a> {
             fleet.progress(1, SERVED_WITHIN).await?;
         }
         let injected = self.inject_and_heal(stage).boxed().await?;
-        if let Some(probe_pod) = probe_pod {
+        for probe_pod in probe_pods {
             probe_pod.remove().await?;
         }
         if injected.halt == Some(StopReason::Unproven) && !self.may_skip_faults {
@@ -158,18 +156,6 @@ impl<'a> Turn<'a> {
             self.explain_halt(&injected)?;
         }
         Ok(Some(Ending { is_healthy_again, asks_again: decided.asks_again, injections_us: injected.injections_us }))
-    }
-
-    /// Starts the probe pods, whose connections show that the faults are in effect. Returns the DNS probe pod, if any,
-    /// which the caller must remove afterwards.
-    async fn start_probe_pods(&self) -> Result<Option<ToolPod<'_>>, Error> {
-        let ctx = self.experiment().ctx;
-        let faults = || self.step().faults.iter().map(|timed| &timed.fault);
-        // Proving a node outage needs a client pod on another node, which sees that the node stops responding.
-        if ctx.endpoints.is_empty() && faults().any(Fault::is_node_outage) {
-            ToolPod::client(ctx, &Client::Services).await?;
-        }
-        if faults().any(|fault| matches!(fault, Fault::DnsOutage)) { dns::start_probe_pod(ctx).await } else { Ok(None) }
     }
 
     async fn inject_and_heal(&self, stage: Stage<'_>) -> Result<InjectionOutcome, Error> {

@@ -6,60 +6,58 @@ use crate::experiments::drain::exhaustion::exhaust_pdbs;
 use crate::experiments::eviction::{DRAIN_COMPLETES, empty_node, spare_node};
 use crate::experiments::experiment::running::RunningExperiment;
 use crate::experiments::experiment::stage::Stage;
-use crate::experiments::fault::Work;
 use crate::experiments::replacement::immutable;
 use gauntlet_checks::disruption::EVICTED_PODS_RETURN;
 use gauntlet_checks::experiment::releases::NEEDS_NO_SPARE_NODE;
 use gauntlet_checks::experiment::terms::{MEMBER_DOWN, Terms};
 use gauntlet_checks::kinds::MANIFESTS_ACCEPTED;
 use gauntlet_cluster::nodes::{self, DrainOutcome};
+use gauntlet_faults::kind::Work;
 use gauntlet_findings::Error;
 use gauntlet_findings::built_in_check::RESTARTS;
 use gauntlet_model::Situation;
 use gauntlet_recording::{Check, Subject};
 
-impl Work {
-    /// Evicts the pods of the drained nodes until a PDB refuses an eviction.
-    pub(super) async fn until_refused(&self, experiment: &RunningExperiment<'_>, terms: &Terms) -> Result<(), Error> {
-        let Self::Evictions(nodes) = self else { return Ok(()) };
-        let ctx = experiment.ctx;
-        for node in nodes {
-            experiment.recorder.evicting(Situation::NodeDrained(node.clone()));
-            let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
-            ctx.note(match drained.await? {
-                DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
-                DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
-            });
-        }
-        Ok(())
+/// Evicts the pods of the drained nodes until a PDB refuses an eviction.
+pub(super) async fn until_refused(work: &Work, experiment: &RunningExperiment<'_>, terms: &Terms) -> Result<(), Error> {
+    let Work::Evictions(nodes) = work else { return Ok(()) };
+    let ctx = experiment.ctx;
+    for node in nodes {
+        experiment.recorder.evicting(Situation::NodeDrained(node.clone()));
+        let drained = nodes::empty(ctx.access(), ctx.view(), node, terms.drains_within, |_| true, ctx.progress());
+        ctx.note(match drained.await? {
+            DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
+            DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
+        });
     }
+    Ok(())
+}
 
-    /// Does the work to its end, and returns `false` if a check fails. Results count for the same promise as `steady`,
-    /// the step's steady-state check.
-    pub(super) async fn complete(self, stage: Stage<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
-        let experiment = stage.experiment;
-        let ctx = experiment.ctx;
-        match self {
-            Self::Evictions(nodes) => {
-                for node in &nodes {
-                    if !drain(experiment, terms, node).await? {
-                        return Ok(false);
-                    }
+/// Does the work to its end, and returns `false` if a check fails. Results count for the same promise as `steady`,
+/// the step's steady-state check.
+pub(super) async fn complete(work: Work, stage: Stage<'_>, terms: &Terms, steady: &Check) -> Result<bool, Error> {
+    let experiment = stage.experiment;
+    let ctx = experiment.ctx;
+    match work {
+        Work::Evictions(nodes) => {
+            for node in &nodes {
+                if !drain(experiment, terms, node).await? {
+                    return Ok(false);
                 }
             }
-            Self::Exhaustion => return exhaust(experiment).await,
-            Self::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
-            Self::Upgrade => return Box::pin(upgrade(stage, steady)).await,
-            Self::Job { namespace, name } => {
-                let within = ctx.overlay_contract().contract.steady_state.within.0;
-                ctx.note(match await_end(ctx, &namespace, &name, within).await {
-                    Ok(end) => format!("the job {name} has {}", if end.succeeded { "succeeded" } else { "failed" }),
-                    Err(error) => error.message,
-                });
-            }
         }
-        Ok(true)
+        Work::Exhaustion => return exhaust(experiment).await,
+        Work::Release => return ctx.check_release(ctx.deployed_release(), steady).await,
+        Work::Upgrade => return Box::pin(upgrade(stage, steady)).await,
+        Work::Job { namespace, name } => {
+            let within = ctx.overlay_contract().contract.steady_state.within.0;
+            ctx.note(match await_end(ctx, &namespace, &name, within).await {
+                Ok(end) => format!("the job {name} has {}", if end.succeeded { "succeeded" } else { "failed" }),
+                Err(error) => error.message,
+            });
+        }
     }
+    Ok(true)
 }
 
 /// Waits until the next release is up, and returns whether it is.

@@ -1,11 +1,11 @@
 //! Chooses the nodes to stop: those whose loss affects the deployment most.
 
 pub mod pods;
+pub mod shards;
 
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
-use gauntlet_stores::driver::placement;
 use k8s_openapi::api::core::v1::Pod;
 use pods::{bound_pods, is_behind, node_of};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> 
 pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
-    stores: &[placement::Placement],
+    stores: &[shards::Placement],
 ) -> Option<&'a [String]> {
     Placement::current(ctx)
         .most_disruptive_group(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))

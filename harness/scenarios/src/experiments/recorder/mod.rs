@@ -10,12 +10,12 @@ mod tests;
 
 pub use asking::Decided;
 
-use crate::clients::now_us;
 use gauntlet_checks::disruption::DrainStart;
 use gauntlet_checks::experiment::facts::Facts;
 use gauntlet_checks::experiment::recording::{Interval, Observed, Recording, Recovery};
 use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_checks::experiment::{Reader, quorums};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::histories::ClientHistories;

@@ -1,7 +1,7 @@
 //! Reduces the cluster's objects to the states that checks read.
 
-use crate::clients::now_us;
 use gauntlet_checks::experiment::recording::{ClusterState, PodState, WorkloadState};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::node_loss::{self, ZONE};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::{ready, running};

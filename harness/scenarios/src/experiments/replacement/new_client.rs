@@ -1,7 +1,6 @@
 //! Tests stores with a client that starts after a release, and therefore reads the current credentials, as a new pod
 //! would. Clients that were already running keep the old credentials, which may still work when the new ones do not.
 
-use crate::backups::dataset::TestDataset;
 use crate::clients::{Fleet, SERVED_WITHIN};
 use gauntlet_checks::experiment::releases::DATA_KEPT;
 use gauntlet_checks::input::Model;
@@ -11,7 +10,8 @@ use gauntlet_findings::{Error, built_in_check, findings};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::Subject;
-use gauntlet_stores::driver::{self};
+use gauntlet_stores::dataset::TestDataset;
+use gauntlet_stores::driver;
 use std::time::Duration;
 
 findings! {

@@ -1,7 +1,7 @@
 //! What a test does and checks, as a step of its own or while faults are in effect. The names and meanings of `apply`,
 //! `patch`, `delete`, `assert`, `error`, `resource`, `file` and `timeout` are those of Chainsaw and kuttl.
 
-use crate::experiments::fault::{Target, Targets};
+use gauntlet_faults::target::{Target, Targets};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_model::contract::reference::Ref;
 use schemars::JsonSchema;

@@ -2,8 +2,8 @@
 
 use super::action::{Action, Assertion, Change, Exec, Http, Run};
 use super::placeholder::is_placeholder;
-use crate::experiments::fault::Target;
 use crate::experiments::matching;
+use gauntlet_faults::target::Target;
 use serde_json::{Value, json};
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -8,8 +8,9 @@ use super::step::Step;
 use super::subject::{Feature, STORE, StoreFilter};
 use super::timing::TimedFault;
 use crate::experiments::certificate::section::Renewal;
-use crate::experiments::fault::{Fault, Target};
 use gauntlet_checks::experiment::{NamedCheck, Requirement};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_model::contract::check::Validation;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -77,7 +78,9 @@ fn placeholder_problem(entry: &Schedule, timed: &TimedFault) -> Option<&'static 
     let workloads = timed.workloads();
     let of_sentinels = Target::MostSentinels(STORE.to_owned());
     let is_stray = |target: &Target| target.workload().is_none() && target.name() == STORE;
-    if timed.fault.targets().any(is_stray) || matches!(&timed.fault, Fault::StartCronJob(name) if name == STORE) {
+    if timed.fault.targets().any(is_stray)
+        || matches!(&timed.fault, Fault::StartCronJob(cron_job) if cron_job.0 == STORE)
+    {
         Some("`$store` stands for the whole name of a store's workload, and does not fit here")
     } else if entry.for_each.is_none() && workloads.contains(&STORE) {
         Some(NEEDS_FOR_EACH)

@@ -1,7 +1,7 @@
 //! The data model of an experiment, which the code calls a *schedule*: a list of steps, whose faults each have a
 //! target, a start and an end. Users' tests and built-in scenarios use the same format. Nothing here touches a cluster.
 //!
-//! - `timing`: when a [fault](crate::experiments::fault) begins and ends
+//! - `timing`: when a [fault](gauntlet_faults::Fault) begins and ends
 //! - `placeholder`: targets such as `$all`, which are resolved for each deployment
 //! - `step`: a group of faults that may overlap
 //! - `action`: what a test does and checks, apart from faults
@@ -35,9 +35,6 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use crate::experiments::fault::{
-    BadRelease, Calls, CallsAre, DamagedFiles, Fault, Partition, Pause, Sidecar, Target, Targets,
-};
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, RetryLimits};
 pub use check::Precondition;
 pub use impact::Impact;
@@ -50,6 +47,9 @@ pub use subject::{Feature, ForEach, STORE, StoreFilter};
 pub use timing::{Condition, TimedFault, Timing};
 
 use gauntlet_checks::experiment::NamedCheck;
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::without_namespace;
 use gauntlet_findings::built_in_check;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::problem::Problem;
@@ -341,9 +341,4 @@ fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {
 
 fn located_name<T>(written: &str, place: &Located<T>) -> Ref {
     Located { value: without_namespace(written).to_owned(), line: place.line, column: place.column }
-}
-
-/// The name in `NAME` or `NAMESPACE/NAME`.
-pub fn without_namespace(written: &str) -> &str {
-    written.split_once('/').map_or(written, |(_, name)| name)
 }

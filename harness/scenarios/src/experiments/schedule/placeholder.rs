@@ -4,7 +4,9 @@
 use super::step::Step;
 use super::subject::STORE;
 use super::timing::Condition;
-use crate::experiments::fault::{Calls, Fault, Target, Targets};
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::calls::Calls;
+use gauntlet_faults::target::{Target, Targets};
 
 /// Everything that the fault can hit, at once.
 const ALL: &str = "$all";
@@ -104,8 +106,8 @@ impl Placeholder {
     pub(super) fn of(fault: &Fault) -> Result<Option<Self>, Misplaced> {
         let is_unresolved = |target: &Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
         match fault {
-            Fault::RenewCertificate(name) => return look_up(name, "a Secret", &OF_OBJECTS),
-            Fault::StartCronJob(name) => return look_up(name, "a CronJob", &OF_OBJECTS),
+            Fault::RenewCertificate(secret) => return look_up(&secret.0, "a Secret", &OF_OBJECTS),
+            Fault::StartCronJob(cron_job) => return look_up(&cron_job.0, "a CronJob", &OF_OBJECTS),
             Fault::Calls(calls) => return Self::of_calls(calls),
             Fault::Partition(sides) if sides.from.0.iter().any(is_unresolved) => return Err(Misplaced::OtherSide),
             _ => {}

@@ -1,6 +1,7 @@
 //! Combines every kind of fault with every selector.
 
-use super::{Fault, Step};
+use super::Step;
+use gauntlet_faults::Fault;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

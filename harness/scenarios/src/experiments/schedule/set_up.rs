@@ -1,6 +1,7 @@
 //! How a cluster has to be set up for an experiment. All experiments of a file share one cluster.
 
-use super::{Fault, Placeholder, Schedule};
+use super::{Placeholder, Schedule};
+use gauntlet_faults::Fault;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_recording::scenario::ClusterNeed;
 

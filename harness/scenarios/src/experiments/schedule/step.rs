@@ -3,8 +3,9 @@
 
 use super::action::Action;
 use super::timing::{Condition, Resumed, TimedFault};
-use crate::experiments::fault::{Calls, Fault};
 use gauntlet_checks::experiment::NamedCheck;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::calls::Calls;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_manifests::yaml::{Located, field_names};
 use gauntlet_model::contract::objective::Percent;

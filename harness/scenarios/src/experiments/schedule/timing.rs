@@ -1,6 +1,6 @@
 //! When a fault begins and ends. In YAML, the timing keys share a mapping with the fault: `{crash: db, for: 5s}`.
 
-use crate::experiments::fault::Fault;
+use gauntlet_faults::Fault;
 use gauntlet_findings::duration::HumanDuration;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::value::MapAccessDeserializer;

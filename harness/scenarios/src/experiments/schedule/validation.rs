@@ -6,12 +6,9 @@ use super::order::Moment::{Began, Ended};
 use super::placeholder::{Placeholder, WorkloadSet, is_placeholder};
 use super::step::Step;
 use super::timing::{Condition, TimedFault};
-use crate::experiments::fault::{Calls, CallsAre, Fault, Target};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_model::contract::check::Validation;
-use std::time::Duration;
-
-/// The longest delay that a `calls` fault may add.
-const LONGEST_DELAY: Duration = Duration::from_secs(600);
 
 pub fn check(step: &Step, validation: &mut Validation<'_>) {
     for (index, timed) in step.faults.iter().enumerate() {
@@ -40,50 +37,16 @@ impl Step {
 }
 
 fn settings_problem(fault: &Fault) -> Option<&'static str> {
-    let has_role = fault.targets().any(|target| !matches!(target, Target::One(_) | Target::All(_)));
-    let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
-    let is_fixed = |target: &Target| matches!(target, Target::All(_) | Target::Pod(_) | Target::SamePod(_));
-    match fault {
-        Fault::Calls(Calls { are, .. }) => match are {
-            CallsAre::Delayed(delay) if delay.0.is_zero() || delay.0 > LONGEST_DELAY => {
-                Some("a delay is from 1ms to 10m")
-            }
-            CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
-            _ => None,
-        },
-        Fault::Partition(partition)
-            if partition.from.0.iter().all(|target| is_fixed(target) && partition.of.0.contains(target)) =>
-        {
-            Some("both sides of the partition have the same pods")
-        }
-        _ if !matches!(fault, Fault::Crash(_))
-            && fault.targets().any(|target| matches!(target, Target::MostSentinels(_))) =>
-        {
-            Some("`most-sentinels` is a target only for `crash`")
-        }
-        Fault::DamageFiles(_)
-            if fault
-                .targets()
-                .any(|target| matches!(target, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
-        {
-            Some("files are damaged only on a minority of the members")
-        }
-        Fault::DamageFiles(files) if !is_end_of_path(&files.named) => {
-            Some("`named` is the end of a path within the volume, with `*` or `?` for parts of a name")
-        }
-        _ if has_role && fault.whole_workloads().is_some() => {
-            Some("this fault hits whole workloads, so give only their names")
-        }
-        _ if has_node && fault.nodes().is_none() => Some("`node` is a target only for faults on nodes"),
-        Fault::StressCpu(cpu) => cpu.stress().err(),
-        Fault::StressMemory(memory) => memory.stress().err(),
-        Fault::SkewClock(skew) => skew.offset_ms().err(),
-        _ => None,
+    let has = |is_such: fn(&Target) -> bool| fault.targets().any(is_such);
+    if has(|target| matches!(target, Target::MostSentinels(_))) && !matches!(fault, Fault::Crash(_)) {
+        Some("`most-sentinels` is a target only for `crash`")
+    } else if has(|target| !matches!(target, Target::One(_) | Target::All(_))) && fault.whole_workloads().is_some() {
+        Some("this fault hits whole workloads, so give only their names")
+    } else if has(|target| matches!(target, Target::Node(_))) && fault.nodes().is_none() {
+        Some("`node` is a target only for faults on nodes")
+    } else {
+        fault.kind().problem()
     }
-}
-
-fn is_end_of_path(pattern: &str) -> bool {
-    pattern.split('/').all(|name| !["", ".", ".."].contains(&name) && !name.contains('[') && !name.contains("**"))
 }
 
 fn timing_problem(timed: &TimedFault) -> Option<&'static str> {

@@ -3,7 +3,9 @@
 
 use super::space::{SearchSpace, may_share_step};
 use super::trial_result::TrialResult;
-use crate::experiments::schedule::{Fault, Step, Target};
+use crate::experiments::schedule::Step;
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_recording::FaultRecord;
 use gauntlet_recording::search::Exposure;
 use std::collections::BTreeMap;
@@ -91,6 +93,8 @@ pub fn add(all: &mut Exposures, step: &[Proven<'_>]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use gauntlet_faults::kinds::crash::Crash;
+    use gauntlet_faults::kinds::kill::Kill;
     use gauntlet_recording::Proof;
     use gauntlet_recording::verdict::FaultId;
     use serde_json::json;
@@ -106,7 +110,7 @@ mod tests {
             ..FaultRecord::new(FaultId::new("a", 1), "a", Proof::unchecked().into())
         };
         let web = || Target::One("web".into()).into();
-        assert_eq!(times_us(&Fault::Kill(web()), &record), Some(1..5));
-        assert_eq!(times_us(&Fault::Crash(web()), &record), Some(1..30));
+        assert_eq!(times_us(&Kill(web()).into(), &record), Some(1..5));
+        assert_eq!(times_us(&Crash(web()).into(), &record), Some(1..30));
     }
 }

@@ -8,7 +8,9 @@
 
 use super::space::{Effect, SearchSpace, Site, Workload, may_share_step};
 use super::timing;
-use crate::experiments::schedule::{Fault, Step, Target, TimedFault};
+use crate::experiments::schedule::{Step, TimedFault};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_recording::Seed;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;

@@ -36,7 +36,6 @@ pub use settings::Settings;
 
 use crate::clients::{Load, start_all};
 use crate::experiments::experiment::{self, RunningExperiment, Selection, Turn};
-use crate::experiments::fault::victims::name_of;
 use crate::experiments::long_running_pods::has_long_running_pods;
 use crate::experiments::schedule::{Schedule, Step};
 use campaign::{Campaign, Task};
@@ -44,6 +43,7 @@ use futures::future::BoxFuture;
 use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_engine::trials::{Decision, Trial, Trials};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
+use gauntlet_faults::victims::name_of;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{Error, Finding, built_in_check, findings};
@@ -133,7 +133,7 @@ impl Search {
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().log.steps.push(step.clone());
-            experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
+            experiment::save(ctx, &Schedule::new(&ctx.slug, steps[..=number].to_vec()))?;
             let within = ctx.overlay_contract().contract.steady_state.within.0;
             let terms = Terms::new(built_in_check::REPLACES.id, situation(number), within);
             let selection = Selection::new(experiment, step, number);

@@ -1,6 +1,7 @@
 //! Proposes ever smaller schedules: fewer steps, fewer faults, fewer targets, shorter times. Does no I/O.
 
-use crate::experiments::schedule::{Condition, Step, Target, TimedFault};
+use crate::experiments::schedule::{Condition, Step, TimedFault};
+use gauntlet_faults::target::Target;
 use gauntlet_findings::duration::HumanDuration;
 use serde_json::json;
 use std::collections::BTreeSet;

@@ -2,7 +2,18 @@
 //!
 //! The search uses faults that leave every disk intact, since a deployment should survive any number of them.
 
-use crate::experiments::schedule::{Calls, CallsAre, Fault, Pause, Target, Targets};
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::calls::{Calls, CallsAre};
+use gauntlet_faults::kinds::crash::Crash;
+use gauntlet_faults::kinds::drain::DrainNodeOf;
+use gauntlet_faults::kinds::kill::Kill;
+use gauntlet_faults::kinds::node_outage::StopNodeOf;
+use gauntlet_faults::kinds::partition::PartitionFromPeers;
+use gauntlet_faults::kinds::pause::Pause;
+use gauntlet_faults::kinds::restart::Restart;
+use gauntlet_faults::kinds::start_cron_job::StartCronJob;
+use gauntlet_faults::kinds::stop::Stop;
+use gauntlet_faults::target::{Target, Targets};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_model::Capability;
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,7 +97,7 @@ impl SearchSpace {
                 all.push((Effect::Outage, Some(to), Fault::Calls(calls)));
             }
         }
-        all.extend(self.backups.iter().map(|name| (Effect::Backup, Some(name), Fault::StartCronJob(name.clone()))));
+        all.extend(self.backups.iter().map(|name| (Effect::Backup, Some(name), StartCronJob(name.clone()).into())));
         all.retain(|(.., fault)| fault.needs().is_none_or(|need| self.capabilities.contains(&need)));
         let mut sites: BTreeMap<Site, Vec<Fault>> = BTreeMap::new();
         for (effect, workload, fault) in all {
@@ -99,14 +110,14 @@ impl SearchSpace {
         let one = || Targets::from(Target::One(name.to_owned()));
         let has_peers = workload.store.is_some() && workload.pods > 1;
         let faults = [
-            (true, Effect::Crash, Fault::Kill(one())),
-            (true, Effect::Stop, Fault::Stop(one())),
-            (workload.rolls, Effect::Stop, Fault::Restart(one())),
-            (workload.moves && self.nodes > 1, Effect::Stop, Fault::DrainNodeOf(one())),
-            (true, Effect::Outage, Fault::Crash(one())),
+            (true, Effect::Crash, Kill(one()).into()),
+            (true, Effect::Stop, Stop(one()).into()),
+            (workload.rolls, Effect::Stop, Restart(one()).into()),
+            (workload.moves && self.nodes > 1, Effect::Stop, DrainNodeOf(one()).into()),
+            (true, Effect::Outage, Crash(one()).into()),
             (true, Effect::Outage, Fault::Pause(Pause { of: one(), process: None })),
-            (self.nodes > 1, Effect::Outage, Fault::StopNodeOf(one())),
-            (has_peers, Effect::Partition, Fault::PartitionFromPeers(one())),
+            (self.nodes > 1, Effect::Outage, StopNodeOf(one()).into()),
+            (has_peers, Effect::Partition, PartitionFromPeers(one()).into()),
         ];
         faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault)).collect()
     }

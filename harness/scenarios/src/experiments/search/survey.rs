@@ -2,12 +2,12 @@
 
 use super::space::{SearchSpace, Workload};
 use crate::experiments::calls;
-use crate::experiments::fault::releases;
-use crate::experiments::fault::victims::{name_in, name_of, store_of};
 use gauntlet_cluster::ready::statuses;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::kinds::restart::rolls;
+use gauntlet_faults::victims::{name_in, name_of, store_of};
 use gauntlet_findings::Error;
 use gauntlet_model::Capability;
 use gauntlet_model::contract::store::Store;
@@ -58,7 +58,7 @@ fn workload(ctx: &ScenarioContext, workload: &WorkloadRef, snapshot: &Snapshot) 
         pods: pods.len().max(members),
         store: store.map(|store| store.name.value.clone()),
         fails_over: members > 1 && own_store.is_some_and(can_elect),
-        rolls: releases::rolls(workload, snapshot),
+        rolls: rolls(workload, snapshot),
         moves: workload.kind != "DaemonSet",
         restarts: restarts.and_then(|count| usize::try_from(count).ok()).unwrap_or(0),
         starts_in: pods.iter().filter_map(|pod| start_time(pod)).min().unwrap_or_default(),

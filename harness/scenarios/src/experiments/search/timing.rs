@@ -1,7 +1,9 @@
 //! Randomly chooses how long each fault lasts, and when the next fault begins. Does no I/O.
 
 use super::space::{SearchSpace, Workload};
-use crate::experiments::schedule::{Condition, Fault, Step, Target, TimedFault};
+use crate::experiments::schedule::{Condition, Step, TimedFault};
+use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_findings::duration::HumanDuration;
 use rand::Rng;
 use rand::rngs::StdRng;

@@ -1,6 +1,9 @@
 //! Describes a schedule and its consequence in one sentence. Does no I/O.
 
-use crate::experiments::schedule::{Calls, CallsAre, Condition, Fault, Step, Target, TimedFault};
+use crate::experiments::schedule::{Condition, Step, TimedFault};
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::calls::{Calls, CallsAre};
+use gauntlet_faults::target::Target;
 use gauntlet_model::Situation;
 use gauntlet_recording::{Check, CheckResult};
 
@@ -63,7 +66,7 @@ fn what(fault: &Fault) -> String {
         Fault::StopNodeOf(_) => format!("the node of {pods} is without power"),
         Fault::DrainNodeOf(_) => format!("the node of {pods} is drained"),
         Fault::Restart(_) => format!("a rollout of {} begins", fault.workloads().join(" and ")),
-        Fault::StartCronJob(name) => format!("{name} starts a Job"),
+        Fault::StartCronJob(cron_job) => format!("{} starts a Job", cron_job.0),
         Fault::DamageFiles(files) => format!("bits flip in the files {} of {pods}", files.named),
         Fault::DnsOutage => "DNS is down".to_owned(),
         Fault::Calls(Calls { from, to, are, .. }) => format!("calls from {from} to {to} are {}", calls(*are)),

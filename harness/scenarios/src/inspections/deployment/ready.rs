@@ -3,12 +3,11 @@
 //!
 //! If the deployment does not come up at all, this scenario runs first and reports the reasons.
 
-use super::calls;
-use super::empty_services;
-use super::limits;
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use super::ports::{self, REQUESTS_PER_SECOND};
+use super::{calls, empty_services, limits};
 use crate::clients::probe_endpoints;
+use crate::replication::check_replication;
 use gauntlet_checks::findings::NoLongerReady;
 use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_checks::restarts::{self, Restarted, Running};
@@ -39,7 +38,6 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_recording::event::Phase;
 use gauntlet_recording::{Check, CheckResult, Info, Subject};
 use gauntlet_stores::driver::survey::may_be_replicated;
-use gauntlet_stores::driver::watch::check_replication;
 use gauntlet_stores::stores;
 use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, Probe};
 use k8s_openapi::jiff::Timestamp;
@@ -211,7 +209,7 @@ async fn check_members(planned: &InspectionContext, listed: &InspectionContext) 
     if !may_be_replicated(planned.overlay_contract(), None) && !may_have_proxy {
         return check_replication(listed).await;
     }
-    let confirmed = planned.confirmed_model(stores::CONFIRMATION).await?;
+    let confirmed = planned.confirmed_model().await?;
     check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 

@@ -28,14 +28,13 @@ use gauntlet_checks::judge::Tolerance;
 use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
+use gauntlet_model::contract::store_settings::Etcd;
 
 /// `etcdctl` commands that report on all members.
 const STATUS: &[StatusQuery] = &[
     StatusQuery::Cli(&["endpoint", "status", "--cluster", "--write-out=table"]),
     StatusQuery::Cli(&["member", "list", "--write-out=table"]),
 ];
-
-pub struct Etcd;
 
 impl Driver for Etcd {
     fn protocol(&self) -> &'static str {

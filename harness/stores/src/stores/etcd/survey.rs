@@ -1,11 +1,12 @@
 //! Describes an etcd cluster from what its members report.
 
 use super::Etcd;
+use crate::confirmed::Unusable;
 use crate::driver::survey::{Answer, Group, Shape, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
-use gauntlet_engine::confirmed::Unusable;
+use gauntlet_model::contract::store_settings::StoreSettings;
 use k8s_openapi::api::core::v1::Pod;
 use serde::Deserialize;
 
@@ -24,6 +25,6 @@ impl Survey for Etcd {
     fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
         // Pods that form separate clusters are still treated as one store, so that `etcd.member-loss` reports the
         // split.
-        group.voting(bind(Self), group.first().facts::<Facts>()?.members)
+        group.voting(bind(StoreSettings::Etcd), group.first().facts::<Facts>()?.members)
     }
 }

@@ -21,20 +21,10 @@ use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
-use serde::Deserialize;
+use gauntlet_model::contract::store_settings::Mysql;
 use serde_json::json;
 
 pub const KIND: &str = "MySQL or MariaDB";
-
-/// A database of MySQL or MariaDB.
-#[derive(Debug, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Mysql {
-    /// The database that clients write to.
-    database: String,
-    /// The user that clients log in as. It must be allowed to create and drop tables there.
-    user: String,
-}
 
 impl Driver for Mysql {
     fn protocol(&self) -> &'static str {

@@ -1,12 +1,12 @@
 //! Finds out which of several MySQL servers accepts writes.
 
 use super::Mysql;
+use crate::confirmed::Unusable;
 use crate::driver::Members;
 use crate::driver::recognition::UNKNOWN_PRIMARY;
 use crate::driver::survey::{Answer, Group, Role, Shape, Survey, untestable};
 use crate::stores::described;
 use async_trait::async_trait;
-use gauntlet_engine::confirmed::Unusable;
 use k8s_openapi::api::core::v1::Pod;
 
 #[async_trait]

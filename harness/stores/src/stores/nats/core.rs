@@ -13,12 +13,9 @@ use gauntlet_checks::judge::{Failover, Persistence, Replicas, Tolerance};
 use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{Store, StoreKind};
+use gauntlet_model::contract::store_settings::CoreNats;
 use serde_json::json;
 use std::time::Duration;
-
-pub struct CoreNats {
-    pub servers: usize,
-}
 
 /// Core NATS reuses the JetStream driver's survey, since only the servers' answers show whether JetStream is enabled.
 static SURVEY: JetStream =

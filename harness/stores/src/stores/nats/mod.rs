@@ -18,27 +18,7 @@ mod test_data;
 pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
-use gauntlet_recording::certificate_names::NameNotCovered;
-use serde::Deserialize;
+use gauntlet_model::contract::store_settings::JetStream;
 
 /// How often JetStream syncs to disk without a `sync_interval`.
 const DEFAULT_SYNC_INTERVAL: &str = "2m";
-
-/// NATS servers with JetStream.
-#[derive(Debug, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct JetStream {
-    /// The number of servers.
-    servers: u32,
-    /// The number of replicas of every stream.
-    stream_replicas: u32,
-    /// The names of the system's streams.
-    streams: Vec<String>,
-    /// How often the servers sync to disk: a duration, or `always`. Without it, JetStream's default of two minutes
-    /// is assumed.
-    #[serde(default)]
-    sync_interval: Option<String>,
-    /// For an inferred store: the servers whose certificates do not cover their names, although the other servers' do.
-    #[serde(skip)]
-    misnamed: Vec<NameNotCovered>,
-}

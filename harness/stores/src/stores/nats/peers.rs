@@ -1,7 +1,7 @@
 //! Parses the JetStream client's report on the servers, and on each stream and consumer as seen by its leader. Does no
 //! I/O.
 
-use gauntlet_recording::certificate_names::NameNotCovered;
+use gauntlet_model::contract::store_settings::NameNotCovered;
 use gauntlet_recording::status::{Group, Health, Holds, Member, Role};
 use serde::Deserialize;
 

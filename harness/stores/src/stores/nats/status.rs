@@ -39,7 +39,7 @@ impl Replicated for JetStream {
     async fn status(&self, question: Question<'_>) -> Status {
         let test_stream = question.clients.map(RunningClients::test_stream).unwrap_or_default();
         match question.peers().await.and_then(|text| Peers::parse(&text)) {
-            Ok(peers) => self.status_of(&peers, &test_stream, question.members.names()),
+            Ok(peers) => status_of(self, &peers, &test_stream, question.members.names()),
             Err(why) => Status::unknown(why),
         }
     }
@@ -61,44 +61,42 @@ impl Replicated for JetStream {
     }
 }
 
-impl JetStream {
-    /// Builds the status from `peers`. Ignores test streams that earlier Gauntlet clients have left behind.
-    fn status_of(&self, peers: &Peers, test_stream: &str, pods: Vec<String>) -> Status {
-        let mut groups = vec![servers(peers)];
-        for stream in &peers.streams {
-            match stream.own.name.as_str() {
-                name if name == test_stream => groups.extend(peers.groups(stream, Holds::TestStream)),
-                name if name.starts_with(TEST_STREAM_PREFIX) => {}
-                name => groups.extend(peers.groups(stream, Holds::Stream(name.to_owned()))),
-            }
-        }
-        let expected = self.streams.iter().map(String::as_str).chain([test_stream]);
-        for name in expected.filter(|name| peers.streams.iter().all(|stream| stream.own.name != *name)) {
-            let problem = Some("there is no such stream".to_owned());
-            let holds = Holds::Stream(name.to_owned());
-            groups.push(Group { name: format!("stream {name}"), holds, problem, ..Group::default() });
-        }
-        Status {
-            error: endpoint_mismatch(peers, &pods),
-            certificates: [peers.not_covered(), self.misnamed.clone()].concat(),
-            quorums: vec![self.quorum(pods, &groups)],
-            groups,
-            ..Status::default()
+/// Builds the status from `peers`. Ignores test streams that earlier Gauntlet clients have left behind.
+fn status_of(jet_stream: &JetStream, peers: &Peers, test_stream: &str, pods: Vec<String>) -> Status {
+    let mut groups = vec![servers(peers)];
+    for stream in &peers.streams {
+        match stream.own.name.as_str() {
+            name if name == test_stream => groups.extend(peers.groups(stream, Holds::TestStream)),
+            name if name.starts_with(TEST_STREAM_PREFIX) => {}
+            name => groups.extend(peers.groups(stream, Holds::Stream(name.to_owned()))),
         }
     }
+    let expected = jet_stream.streams.iter().map(String::as_str).chain([test_stream]);
+    for name in expected.filter(|name| peers.streams.iter().all(|stream| stream.own.name != *name)) {
+        let problem = Some("there is no such stream".to_owned());
+        let holds = Holds::Stream(name.to_owned());
+        groups.push(Group { name: format!("stream {name}"), holds, problem, ..Group::default() });
+    }
+    Status {
+        error: endpoint_mismatch(peers, &pods),
+        certificates: [peers.not_covered(), jet_stream.misnamed.clone()].concat(),
+        quorums: vec![quorum(jet_stream, pods, &groups)],
+        groups,
+        ..Status::default()
+    }
+}
 
-    /// Computes how many pods must stay up. Usually that is a majority of the servers. A stream with fewer replicas
-    /// (but at least three) may need more, since a PDB cannot tell which pods hold that stream's replicas.
-    fn quorum(&self, pods: Vec<String>, groups: &[Group]) -> Quorum {
-        let servers = self.servers as usize;
-        let cluster_quorum = Quorum::from_majority(pods, servers, "a majority has to elect a leader");
-        let is_smaller = |group: &&Group| matches!(group.holds, Holds::Stream(_)) && (3..servers).contains(&group.size);
-        let Some(smallest) = groups.iter().filter(is_smaller).min_by_key(|group| group.size) else {
-            return cluster_quorum;
-        };
-        let because = format!("the {} needs a majority of its {} replicas", smallest.name, smallest.size);
-        Quorum { needed: servers - (smallest.size - 1) / 2, because, ..cluster_quorum }
-    }
+/// Computes how many pods must stay up. Usually that is a majority of the servers. A stream with fewer replicas
+/// (but at least three) may need more, since a PDB cannot tell which pods hold that stream's replicas.
+fn quorum(jet_stream: &JetStream, pods: Vec<String>, groups: &[Group]) -> Quorum {
+    let servers = jet_stream.servers as usize;
+    let cluster_quorum = Quorum::from_majority(pods, servers, "a majority has to elect a leader");
+    let is_smaller = |group: &&Group| matches!(group.holds, Holds::Stream(_)) && (3..servers).contains(&group.size);
+    let Some(smallest) = groups.iter().filter(is_smaller).min_by_key(|group| group.size) else {
+        return cluster_quorum;
+    };
+    let because = format!("the {} needs a majority of its {} replicas", smallest.name, smallest.size);
+    Quorum { needed: servers - (smallest.size - 1) / 2, because, ..cluster_quorum }
 }
 
 fn servers(peers: &Peers) -> Group {
@@ -128,7 +126,7 @@ mod tests {
         let streams = vec!["ORDERS".to_owned()];
         let store = JetStream { servers, stream_replicas: servers, streams, sync_interval: None, misnamed: vec![] };
         let pods = pods.iter().map(|pod| (*pod).to_owned()).collect();
-        store.status_of(&Peers::parse(&answer.to_string()).unwrap(), "GAUNTLET_A", pods)
+        status_of(&store, &Peers::parse(&answer.to_string()).unwrap(), "GAUNTLET_A", pods)
     }
 
     #[test]

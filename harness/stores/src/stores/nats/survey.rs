@@ -1,16 +1,16 @@
 //! Describes NATS from what its servers report to a client, and on their monitoring port if they have one.
 
 use super::JetStream;
-use super::core::CoreNats;
+use crate::confirmed::Unusable;
 use crate::driver::survey::{Answer, Group, Shape, StoreWithoutPvc, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
 use gauntlet_cluster::forward::{self, Port};
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::findings;
 use gauntlet_manifests::list;
-use gauntlet_recording::certificate_names::NameNotCovered;
+use gauntlet_model::contract::store_settings::CoreNats;
+use gauntlet_model::contract::store_settings::{NameNotCovered, StoreSettings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::Deserialize;
@@ -71,7 +71,7 @@ impl Survey for JetStream {
         let sync_interval = first.sync_interval.clone().or_else(|| self.sync_interval.clone());
         let misnamed = misnamed(group, &all);
         let driver = Self { servers, stream_replicas: servers.min(3), streams: vec![], sync_interval, misnamed };
-        group.voting(bind(driver), first.routes + 1)
+        group.voting(bind(StoreSettings::NatsJetstream(driver)), first.routes + 1)
     }
 }
 
@@ -83,7 +83,11 @@ fn without_jetstream(group: &Group<'_>, first: &Facts) -> Result<Shape, Unusable
         return Err(Unusable::Absent(NoJetStream.into()));
     }
     group.ensure_deployed(first.routes + 1)?;
-    Ok(Shape { kind: bind(CoreNats { servers: pods }), endpoints: group.endpoints(&group.servers), redundancy: None })
+    Ok(Shape {
+        kind: bind(StoreSettings::CoreNats(CoreNats { servers: pods })),
+        endpoints: group.endpoints(&group.servers),
+        redundancy: None,
+    })
 }
 
 /// The servers whose certificates do not cover their names. Empty if that is true of all servers, since clients then

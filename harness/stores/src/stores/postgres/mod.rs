@@ -27,21 +27,11 @@ use gauntlet_checks::judge::Tolerance;
 use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
-use serde::Deserialize;
+use gauntlet_model::contract::store_settings::Postgres;
 use serde_json::json;
 
 /// Connection poolers. They have the same port and variables as a server, but must not be mistaken for one.
 const POOLERS: &[&str] = &["pgbouncer", "pgpool", "pgcat", "odyssey"];
-
-/// A PostgreSQL database.
-#[derive(Debug, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct Postgres {
-    /// The database that clients write to.
-    database: String,
-    /// The user that clients log in as.
-    user: String,
-}
 
 impl Driver for Postgres {
     fn protocol(&self) -> &'static str {

@@ -3,11 +3,11 @@
 
 use super::recognition::managed_failover;
 use super::servers::Servers;
+use crate::confirmed::Unusable;
 use crate::driver::Members;
 use crate::driver::survey::{Answer, Group, Role, Shape, Survey};
 use crate::stores::candidates::ANSWERS_WITHIN;
 use async_trait::async_trait;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::findings;
 use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;

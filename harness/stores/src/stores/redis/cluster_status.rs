@@ -31,10 +31,10 @@ impl Replicated for Cluster {
         let mut status = from_answers(&answers, size, |node| nodes.pod_of(node));
         match question.detail {
             Detail::Full if status.error.is_none() => {
-                status.settings = self.live_settings(question.members, status.primaries().first()).await;
-                status.quorums = vec![self.quorum(pods, &answers)];
+                status.settings = live_settings(self, question.members, status.primaries().first()).await;
+                status.quorums = vec![quorum(self, pods, &answers)];
             }
-            Detail::Values => status.settings.values = self.promised_values(question.members).await,
+            Detail::Values => status.settings.values = promised_values(self, question.members).await,
             Detail::Full | Detail::Members => {}
         }
         status
@@ -51,42 +51,40 @@ impl Replicated for Cluster {
     }
 }
 
-impl Cluster {
-    async fn promised_values(&self, members: Members<'_>) -> BTreeMap<String, BTreeMap<String, String>> {
-        let settings = self.settings(members.ctx.overlay_contract(), members.store);
-        let names: Vec<&str> = settings.iter().map(|setting| setting.name).collect();
-        let pods = members.names();
-        let mut values = BTreeMap::new();
-        for name in names {
-            let ask = async |pod: &String| Some((pod.clone(), Nodes(members).setting(pod, name).await?));
-            values.insert(name.to_owned(), join_all(pods.iter().map(ask)).await.into_iter().flatten().collect());
-        }
-        values
+async fn promised_values(cluster: &Cluster, members: Members<'_>) -> BTreeMap<String, BTreeMap<String, String>> {
+    let settings = cluster.settings(members.ctx.overlay_contract(), members.store);
+    let names: Vec<&str> = settings.iter().map(|setting| setting.name).collect();
+    let pods = members.names();
+    let mut values = BTreeMap::new();
+    for name in names {
+        let ask = async |pod: &String| Some((pod.clone(), Nodes(members).setting(pod, name).await?));
+        values.insert(name.to_owned(), join_all(pods.iter().map(ask)).await.into_iter().flatten().collect());
     }
+    values
+}
 
-    /// Reads the node timeout from a primary. This is skipped for an inferred cluster, since the timeout was already
-    /// read when the store was confirmed (unless `CONFIG` is disabled).
-    async fn live_settings(&self, members: Members<'_>, primary: Option<&String>) -> Settings {
-        let live = match primary.filter(|_| !members.store.is_inferred()) {
-            Some(pod) => Nodes(members).setting(pod, NODE_TIMEOUT).await,
-            None => None,
-        };
-        let timeout = Duration::from_millis(live.and_then(|ms| ms.parse().ok()).unwrap_or(self.node_timeout_ms));
-        // See "Write safety" in the Redis Cluster specification. A node pings a peer at most half a node timeout after
-        // its last answer, and suspects the peer one node timeout after that ping.
-        let acknowledges_alone_for = Some(timeout * 3 / 2 + NOTICED_WITHIN);
-        Settings { detects_after: Some(timeout), acknowledges_alone_for, ..Settings::default() }
-    }
+/// Reads the node timeout from a primary. This is skipped for an inferred cluster, since the timeout was already
+/// read when the store was confirmed (unless `CONFIG` is disabled).
+async fn live_settings(cluster: &Cluster, members: Members<'_>, primary: Option<&String>) -> Settings {
+    let live = match primary.filter(|_| !members.store.is_inferred()) {
+        Some(pod) => Nodes(members).setting(pod, NODE_TIMEOUT).await,
+        None => None,
+    };
+    let timeout = Duration::from_millis(live.and_then(|ms| ms.parse().ok()).unwrap_or(cluster.node_timeout_ms));
+    // See "Write safety" in the Redis Cluster specification. A node pings a peer at most half a node timeout after
+    // its last answer, and suspects the peer one node timeout after that ping.
+    let acknowledges_alone_for = Some(timeout * 3 / 2 + NOTICED_WITHIN);
+    Settings { detects_after: Some(timeout), acknowledges_alone_for, ..Settings::default() }
+}
 
-    fn quorum(&self, pods: Vec<String>, answers: &[Answer]) -> Quorum {
-        let views = views(answers);
-        let nodes = topology::majority_view(&views).into_iter().flat_map(|view| &view.nodes);
-        let voters = nodes.filter(|node| !node.is_failing).count();
-        let because = "a failover takes a majority (pods are counted, not their roles)";
-        let shard = self.replicas_per_primary.saturating_add(1);
-        let critical = Some(shard.min(self.primaries.div_ceil(2)) as usize);
-        Quorum { critical, ..Quorum::from_majority(pods, voters, because) }
-    }
+fn quorum(cluster: &Cluster, pods: Vec<String>, answers: &[Answer]) -> Quorum {
+    let views = views(answers);
+    let nodes = topology::majority_view(&views).into_iter().flat_map(|view| &view.nodes);
+    let voters = nodes.filter(|node| !node.is_failing).count();
+    let because = "a failover takes a majority (pods are counted, not their roles)";
+    let shard = cluster.replicas_per_primary.saturating_add(1);
+    let critical = Some(shard.min(cluster.primaries.div_ceil(2)) as usize);
+    Quorum { critical, ..Quorum::from_majority(pods, voters, because) }
 }
 
 /// What one node says of itself and of the cluster.

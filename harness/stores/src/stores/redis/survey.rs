@@ -4,12 +4,13 @@ use super::recognition::{cluster_failover, sentinel_failover};
 use super::settings::NODE_TIMEOUT_MS;
 use super::topology::Topology;
 use super::{Cluster, Sentinel, Single};
+use crate::confirmed::Unusable;
 use crate::driver::survey::{Answer, Group, Role, Server, Shape, Survey, untestable};
-use crate::driver::{self, Members, bind};
+use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::findings;
+use gauntlet_model::contract::store_settings::StoreSettings;
 use k8s_openapi::api::core::v1::Pod;
 use serde::Deserialize;
 use std::time::Duration;
@@ -54,12 +55,17 @@ impl Survey for RedisSurvey {
             Some(nodes) => cluster(group, &Topology::parse(nodes).map_err(untestable)?, &facts),
             None if others > 0 && !sentinels.is_empty() => watched(group, &sentinels, others, facts.append_only),
             None if replicas > 0 && facts.is_watched => Err(Unusable::Untestable(UnknownSentinels.into())),
-            None if replicas > 0 && driver::is::<Sentinel>(&group.first().store) => {
+            None if replicas > 0 && matches!(stated(group), Some(StoreSettings::RedisSentinel(_))) => {
                 Err(Unusable::Untestable(NotWatched.into()))
             }
             None => {
                 let Facts { append_only, saves, .. } = facts;
-                Ok(group.with_one_primary(bind(Single { append_only, saves, replicas, is_sharded: others > replicas })))
+                Ok(group.with_one_primary(bind(StoreSettings::Redis(Single {
+                    append_only,
+                    saves,
+                    replicas,
+                    is_sharded: others > replicas,
+                }))))
             }
         }
     }
@@ -78,10 +84,16 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
     let replicas_per_primary = (count(group.servers.len()) / primaries).saturating_sub(1);
     // If the live timeout is unknown, use the longer of the manifests' value and the default, since the server may
     // ignore the value in its manifests.
-    let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |cluster| cluster.node_timeout_ms);
+    let stated =
+        if let Some(StoreSettings::RedisCluster(cluster)) = stated(group) { cluster.node_timeout_ms } else { 0 };
     let node_timeout_ms = facts.timeout_ms.unwrap_or(stated.max(NODE_TIMEOUT_MS));
     Ok(Shape {
-        kind: bind(Cluster { primaries, replicas_per_primary, node_timeout_ms, append_only: facts.append_only }),
+        kind: bind(StoreSettings::RedisCluster(Cluster {
+            primaries,
+            replicas_per_primary,
+            node_timeout_ms,
+            append_only: facts.append_only,
+        })),
         endpoints: group.endpoints(&group.servers),
         redundancy: (replicas_per_primary > 0).then(|| cluster_failover(node_timeout_ms)),
     })
@@ -91,10 +103,15 @@ fn watched(group: &Group<'_>, sentinels: &[&Server], replicas: u32, append_only:
     let facts: Vec<Facts> = sentinels.iter().map(|sentinel| sentinel.facts()).collect::<Result<_, _>>()?;
     let down_after = facts.iter().filter_map(|facts| facts.timeout_ms).max().map(Duration::from_millis);
     Ok(Shape {
-        kind: bind(Sentinel { replicas, append_only, down_after }),
+        kind: bind(StoreSettings::RedisSentinel(Sentinel { replicas, append_only, down_after })),
         endpoints: group.endpoints(sentinels),
         redundancy: Some(sentinel_failover()),
     })
+}
+
+/// The settings that the manifests suggest.
+fn stated<'a>(group: &Group<'a>) -> Option<&'a StoreSettings> {
+    group.first().store.kind.settings.as_ref()
 }
 
 #[cfg(test)]
@@ -107,7 +124,12 @@ mod tests {
     /// Surveys servers whose manifests suggest a cluster, and returns the kind of store that they form, or why they
     /// form none.
     fn kind(roles: &[Role], facts: &Value) -> String {
-        let kind = bind(Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true });
+        let kind = bind(StoreSettings::RedisCluster(Cluster {
+            primaries: 3,
+            replicas_per_primary: 1,
+            node_timeout_ms: 1,
+            append_only: true,
+        }));
         let entry = "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}";
         let store = Store { kind, ..gauntlet_manifests::yaml::parse("store", entry).unwrap() };
         let server = |role: &Role| {
@@ -115,12 +137,10 @@ mod tests {
             Server { store: store.clone(), pod: Pod::default().into(), answer }
         };
         let servers: Vec<Server> = roles.iter().map(server).collect();
-        let store = match RedisSurvey.describe(&Group { servers: servers.iter().collect(), services: &[] }) {
-            Ok(shape) => Store { kind: shape.kind, ..store },
-            Err(why) => return why.to_string(),
-        };
-        let single = driver::downcast::<Single>(&store);
-        format!("{single:?} {:?} {:?}", driver::downcast::<Sentinel>(&store), driver::downcast::<Cluster>(&store))
+        match RedisSurvey.describe(&Group { servers: servers.iter().collect(), services: &[] }) {
+            Ok(shape) => format!("{:?}", shape.kind.settings),
+            Err(why) => why.to_string(),
+        }
     }
 
     #[test]

@@ -4,8 +4,6 @@ use super::attempts::{ActionResult, compare, repeat};
 use super::objects::default_namespace;
 use crate::experiments::experiment::roles::VictimSearch;
 use crate::experiments::experiment::running::RunningExperiment;
-use crate::experiments::fault::victims::{self, Victim, refers_to};
-use crate::experiments::fault::{Target, main_container};
 use crate::experiments::schedule::{Exec, ExpectedOutput, RetryLimits};
 use futures::stream::select_all;
 use futures::{FutureExt, StreamExt};
@@ -17,6 +15,8 @@ use gauntlet_cluster::ready::pod_problem;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::watches;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::{self, Victim, refers_to};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, suggest};
@@ -99,7 +99,7 @@ async fn exec_in(
     victim: &Victim,
     within: Duration,
 ) -> Result<ActionResult, Error> {
-    let container = exec.container.clone().unwrap_or_else(|| main_container(experiment.ctx, victim));
+    let container = exec.container.clone().unwrap_or_else(|| victim.main_container(experiment.ctx).container);
     let container_names =
         victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
     let container_names: Vec<&str> = container_names.map(|container| container.name.as_str()).collect();

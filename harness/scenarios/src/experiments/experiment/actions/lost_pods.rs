@@ -1,12 +1,12 @@
 //! The actions that delete the pods of lost nodes.
 
-use crate::clients::now_us;
 use crate::experiments::experiment::stage::{Stage, nothing};
 use crate::experiments::placement::pods::{bound_pods, node_of};
 use futures::future::try_join_all;
 use gauntlet_checks::experiment::recording::ForcedPod;
 use gauntlet_checks::experiment::{Reader, nodes};
 use gauntlet_checks::volumes::Replacement;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes::pvcs_of;

@@ -2,11 +2,13 @@
 
 use crate::experiments::calls::edges::{self, Dependency};
 use crate::experiments::calls::{self, NoDependencies};
-use crate::experiments::fault::victims::{name_of, refers_to};
-use crate::experiments::schedule::{Calls, CallsAre, EACH, Fault, Step};
+use crate::experiments::schedule::{EACH, Step};
 use gauntlet_checks::callers::KilledForDependency;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::calls::{Calls, CallsAre};
+use gauntlet_faults::victims::{name_of, refers_to};
 use gauntlet_findings::{Error, Finding, findings};
 use std::collections::BTreeMap;
 

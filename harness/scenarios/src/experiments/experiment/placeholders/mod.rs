@@ -3,7 +3,7 @@
 //! and the clients change them.
 //!
 //! - `workloads`, `pods`, `nodes`, `objects`, `dependencies`: the placeholders that stand for each of these
-//! - `reach`: the workloads that a fault can hit, which `$all` and `$each` stand for
+
 //! - `batches`: how many workloads lose pods at once
 
 mod batches;
@@ -11,16 +11,16 @@ mod dependencies;
 mod nodes;
 mod objects;
 mod pods;
-mod reach;
+
 mod workloads;
 
-pub use reach::NothingWrites;
 pub use workloads::NoWorkersPromised;
 
 use super::running::RunningExperiment;
-use crate::experiments::fault::releases;
-use crate::experiments::schedule::{Fault, Placeholder, Step};
+use crate::experiments::schedule::{Placeholder, Step};
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::fail_migrations::failing_migrations;
 use gauntlet_findings::{Error, Finding, findings};
 
 findings! {
@@ -87,7 +87,7 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> 
             .await?
             .map(|all| all.chunks(1).map(|one| step.with_faults_in_place(one)).collect()),
         Some(Placeholder::Dependencies) => dependencies::may_have_any(ctx, step).await?.map(|()| vec![step.clone()]),
-        None if is_migration && releases::failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
+        None if is_migration && failing_migrations(ctx).is_empty() => Err(NoMigration.into()),
         _ => Ok(vec![step.clone()]),
     })
 }

@@ -3,15 +3,15 @@
 use crate::experiments::drain::member_down::MemberDown;
 use crate::experiments::eviction::pdbs;
 use crate::experiments::experiment::running::RunningExperiment;
-use crate::experiments::placement::{most_disruptive, most_disruptive_with};
-use crate::experiments::schedule::{Step, Target};
+use crate::experiments::placement::{most_disruptive, most_disruptive_with, shards};
+use crate::experiments::schedule::Step;
 use gauntlet_checks::experiment::quorums;
 use gauntlet_checks::experiment::zones::{self, TooFewZones};
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::target::Target;
 use gauntlet_findings::Error;
-use gauntlet_stores::driver::placement;
 
 pub fn on(step: &Step, nodes: &[String]) -> Step {
     step.with_targets(|_| nodes.iter().cloned().map(Target::Node).collect())
@@ -27,7 +27,7 @@ pub fn each(step: &Step, nodes: Vec<String>) -> Result<Vec<Step>, Error> {
 
 pub async fn busiest(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
-    let stores = placement::all(ctx).await?;
+    let stores = shards::all(ctx).await?;
     Ok(vec![on(step, most_disruptive_with(ctx, &nodes, &stores).ok_or_else(no_node)?)])
 }
 

@@ -1,10 +1,13 @@
 //! The placeholders that stand for Secrets and CronJobs.
 
 use crate::experiments::certificate::servers;
-use crate::experiments::fault::victims::name_in;
-use crate::experiments::schedule::{Fault, Step};
+use crate::experiments::schedule::Step;
 use gauntlet_checks::experiment::releases::NoCertificateServed;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::renew_certificate::RenewCertificate;
+use gauntlet_faults::kinds::start_cron_job::StartCronJob;
+use gauntlet_faults::victims::name_in;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::contract::workload::WorkloadKind;
 use std::collections::BTreeSet;
@@ -20,7 +23,7 @@ pub async fn faults(ctx: &ScenarioContext, step: &Step) -> Result<Result<Vec<Fau
     }
     let cron_jobs = ctx.overlay_contract().workloads().filter(|workload| workload.kind == WorkloadKind::CronJob);
     let starts: Vec<Fault> =
-        cron_jobs.map(|cron_job| Fault::StartCronJob(name_in(ctx, &cron_job.namespace, &cron_job.name))).collect();
+        cron_jobs.map(|cron_job| StartCronJob(name_in(ctx, &cron_job.namespace, &cron_job.name)).into()).collect();
     Ok(if starts.is_empty() { Err(NoCronJob.into()) } else { Ok(starts) })
 }
 
@@ -30,6 +33,6 @@ async fn renewals(ctx: &ScenarioContext) -> Result<Result<Vec<Fault>, Finding>, 
     let names: BTreeSet<String> = files.filter(|file| !file.is_immutable).map(|file| file.secret).collect();
     Ok(match names.is_empty() {
         true => Err(NoCertificateServed.into()),
-        false => Ok(names.into_iter().map(Fault::RenewCertificate).collect()),
+        false => Ok(names.into_iter().map(|name| RenewCertificate(name).into()).collect()),
     })
 }

@@ -3,12 +3,14 @@
 use super::workloads;
 use crate::experiments::experiment::roles;
 use crate::experiments::experiment::running::RunningExperiment;
-use crate::experiments::fault::dns::owns_nodes;
-use crate::experiments::fault::victims::{self, Victim};
-use crate::experiments::schedule::{Fault, Step, Target, WorkloadSet};
+use crate::experiments::schedule::{Step, WorkloadSet};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kinds::dns_outage::owns_nodes;
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::{self, Victim};
 use gauntlet_findings::{Error, findings};
 use gauntlet_stores::driver::watch;
 use kube::ResourceExt;

@@ -1,16 +1,19 @@
 //! The placeholders that stand for workloads: which workloads they are, and which of them are hit together.
 
-use super::reach::{self, Reach, ready_workloads, some};
 use super::{Turns, batches};
 use crate::clients::Client;
+use crate::experiments::autoscaler;
 use crate::experiments::experiment::samplers::disks;
-use crate::experiments::fault::victims::{self, name_in, name_of, store_of};
-use crate::experiments::schedule::{Fault, Step, Target, WorkloadSet};
+use crate::experiments::schedule::{Step, WorkloadSet};
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::Fault;
+use gauntlet_faults::kind::{Reach, some};
+use gauntlet_faults::target::Target;
+use gauntlet_faults::victims::{self, name_in, name_of, ready_workloads, store_of};
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_stores::driver::replicated;
 use kube::ResourceExt;
@@ -127,7 +130,8 @@ async fn within_reach(ctx: &ScenarioContext, step: &Step) -> Result<Reach, Error
         if !asked.insert(json!(fault).to_string()) {
             continue;
         }
-        let reached = match reach::of(ctx, fault).await? {
+        let reach = fault.kind().reach(ctx).await?;
+        let reached = match autoscaler::testable(ctx, fault.properties().effect, reach).await {
             Ok(reached) => reached,
             Err(why) => return Ok(Err(why)),
         };

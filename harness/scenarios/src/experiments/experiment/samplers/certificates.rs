@@ -1,13 +1,14 @@
 //! Samples the certificates that servers present after a renewal.
 
 use super::{Cue, Moment};
-use crate::clients::{SERVED, now_us};
-use crate::experiments::certificate::secrets;
+use crate::clients::SERVED;
 use crate::experiments::certificate::servers::{self, Server};
 use futures::future::join_all;
 use gauntlet_checks::experiment::recording::{self, Effect};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::presented::Chain;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::kinds::renew_certificate;
 use gauntlet_findings::Error;
 use std::time::Duration;
 
@@ -26,7 +27,7 @@ pub(super) async fn follow(cue: Cue<'_>) -> Result<(), Error> {
         let renewed = reader.faults().filter(|fault| fault.effect == Effect::Renewed).flat_map(|fault| &fault.targets);
         servers.retain(|server| !has_failed && renewed.clone().any(|secret| *secret == server.file.secret));
     });
-    let files = secrets::files(ctx).await?;
+    let files = renew_certificate::files(ctx).await?;
     let new_chain = |server: &Server| files.iter().find(|file| file.is_at(&server.file)).map(|file| file.chain.clone());
     let waits: Vec<_> =
         servers.iter().map(|server| presented(ctx, server, new_chain(server).unwrap_or_default())).collect();

@@ -2,7 +2,6 @@
 //! to a disk like that of a store.
 
 use super::{Cue, Moment};
-use crate::experiments::fault::victims::name_in;
 use gauntlet_checks::experiment::disks::{NoDurableStoreVolumes, writing_time};
 use gauntlet_checks::experiment::recording::{self, PowerLoss};
 use gauntlet_checks::input::Model;
@@ -11,6 +10,7 @@ use gauntlet_checks::load::ACKNOWLEDGED_WRITES;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
+use gauntlet_faults::victims::name_in;
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, Finding};
 use gauntlet_model::contract::OverlayContract;

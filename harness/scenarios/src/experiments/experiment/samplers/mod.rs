@@ -12,10 +12,11 @@ mod stores;
 mod terminations;
 
 use super::stage::Stage;
-use crate::experiments::schedule::{Step, without_namespace};
+use crate::experiments::schedule::Step;
 use futures::FutureExt;
 use futures::future::{BoxFuture, try_join, try_join_all};
 use gauntlet_checks::experiment::Source;
+use gauntlet_faults::victims::without_namespace;
 use gauntlet_findings::Error;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;

@@ -1,21 +1,21 @@
 //! Samples the clients' histories, the restarts of containers, the answers to evictions, and the files of pods.
 
 use super::{Cue, Moment};
-use crate::clients::now_us;
 use crate::experiments::calls::probes;
 use crate::experiments::eviction::pdbs::allowed;
 use crate::experiments::placement::pods::node_of;
 use gauntlet_checks::experiment::calls::SAMPLE_LENGTH;
 use gauntlet_checks::experiment::recording::{Caller, EvictionAnswer, EvictionSample, Listing};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::images;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
 use gauntlet_engine::ScenarioContext;
-use gauntlet_engine::confirmed::Unusable;
 use gauntlet_findings::{Error, Finding};
 use gauntlet_manifests::list;
 use gauntlet_model::contract::object::Disruption;
 use gauntlet_recording::Subject;
+use gauntlet_stores::confirmed::Unusable;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};

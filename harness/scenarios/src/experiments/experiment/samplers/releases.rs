@@ -1,7 +1,6 @@
 //! Samples what a release has changed: settings, pods, and what a new client finds in the stores.
 
 use super::{Cue, Moment};
-use crate::backups::dataset::TestDataset;
 use crate::experiments::eviction::spare_node;
 use crate::experiments::replacement::configuration::Configuration;
 use crate::experiments::replacement::new_client::{connect, has_own_dataset};
@@ -15,6 +14,7 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::dataset::Snapshot;
+use gauntlet_stores::dataset::TestDataset;
 use gauntlet_stores::driver::{self, Members};
 use std::time::Duration;
 

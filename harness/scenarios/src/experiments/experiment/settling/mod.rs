@@ -7,17 +7,19 @@ mod nodes;
 mod stores;
 
 use super::stage::{Stage, nothing};
-use crate::clients::{SERVED, now_us};
-use crate::experiments::autoscaler::{self, scale_down, thresholds};
+use crate::clients::SERVED;
+use crate::experiments::autoscaler::{load, scale_down, thresholds};
 use crate::experiments::calls::probes;
-use crate::experiments::fault::victims;
 use futures::FutureExt;
 use futures::future::{join_all, try_join_all};
 use gauntlet_checks::callers::LONGEST_OUTAGE;
 use gauntlet_checks::experiment::recording::{Effect, InjectedFault};
 use gauntlet_checks::experiment::{Answer, disks, pods};
 use gauntlet_checks::full_volume::ENOUGH_FAILURES;
+use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_faults::autoscaler::loaded;
+use gauntlet_faults::victims;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::words::seconds;
@@ -110,10 +112,10 @@ async fn await_failed_writes(stage: Stage<'_>, fault: &InjectedFault) {
 async fn follow_autoscalers(stage: Stage<'_>, fault: &InjectedFault) -> Result<(), Error> {
     let ctx = stage.experiment.ctx;
     let recorder = &stage.experiment.recorder;
-    let targets = autoscaler::loaded(ctx, &workloads(stage, fault)?, &stage.read(|reader| reader.before().clone()));
+    let targets = loaded(ctx, &workloads(stage, fault)?, &stage.read(|reader| reader.before().clone()));
     let began_us = stage.read(|reader| reader.interval.began_us);
     let answers: Vec<Answer> = match fault.effect {
-        Effect::HighLoad => join_all(targets.iter().map(|target| target.watch(ctx, recorder, began_us))).await,
+        Effect::HighLoad => join_all(targets.iter().map(|target| load::watch(ctx, target, recorder, began_us))).await,
         Effect::ModerateLoad => {
             try_join_all(targets.into_iter().map(|target| scale_down::watch(ctx, recorder, target))).await?
         }

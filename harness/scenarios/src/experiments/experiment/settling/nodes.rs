@@ -2,13 +2,13 @@
 
 use super::stores;
 use crate::clients::client::SERVICES;
-use crate::clients::now_us;
 use crate::experiments::drain::member_down::await_absence;
 use crate::experiments::experiment::stage::Stage;
 use crate::experiments::placement::pods::node_of;
 use gauntlet_checks::experiment::nodes::{PROPAGATION, spread};
 use gauntlet_checks::experiment::recording::InjectedFault;
 use gauntlet_checks::experiment::{Reader, Undecided};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
 use std::time::Duration;

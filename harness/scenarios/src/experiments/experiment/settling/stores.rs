@@ -1,16 +1,15 @@
 //! When a store has settled after a fault on its members.
 
 use crate::clients::client::SERVICES;
-use crate::clients::now_us;
 use crate::experiments::calls::probes;
 use crate::experiments::experiment::stage::Stage;
-use gauntlet_checks::REFUSALS_NEEDED;
 use gauntlet_checks::experiment::facts::StoreFacts;
 use gauntlet_checks::experiment::recording::InjectedFault;
 use gauntlet_checks::experiment::store::{Hit, Loss, Watched};
 use gauntlet_checks::experiment::{Reader, Undecided};
 use gauntlet_checks::input::Model;
-use gauntlet_checks::restarts;
+use gauntlet_checks::{REFUSALS_NEEDED, restarts};
+use gauntlet_cluster::clock::now_us;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::{HumanDuration, micros};
 use gauntlet_stores::driver::Members;

@@ -50,7 +50,7 @@ impl<'a> IdlePod<'a> {
         let job = deployed.find(|deployed| {
             (deployed.kind, deployed.namespace, deployed.name) == (workload.kind.as_str(), namespace, name)
         })?;
-        let name = ownership::name(&ctx.run, &format!("{}-{name}", ctx.slug()));
+        let name = ownership::name(&ctx.run, &format!("{}-{name}", ctx.slug));
         let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: "security"}});
         let spec = idle(job.spec(), ctx.cluster().agent_image());
         Some(Self { ctx, object: json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}) })

@@ -1,0 +1,141 @@
+//! `calls`: disturbs the calls of one workload to another. The module [`traffic`](crate::traffic) injects, proves and
+//! heals that, as for all faults of the network.
+
+use crate::kind::{Hits, Injection, Kind, Properties, Site};
+use crate::traffic::DisturbTraffic;
+use crate::victims::{self, without_namespace};
+use async_trait::async_trait;
+use gauntlet_checks::experiment::recording::Effect;
+use gauntlet_cluster::live::LiveContext;
+use gauntlet_cluster::ready::is_finished;
+use gauntlet_cluster::startup::WorkloadRef;
+use gauntlet_cluster::traffic::{self, Party, TrafficFault};
+use gauntlet_findings::Error;
+use gauntlet_findings::duration::HumanDuration;
+use gauntlet_findings::words::list;
+use gauntlet_manifests::{Manifest, Manifests};
+use gauntlet_model::contract::objective::Percent;
+use gauntlet_model::{Capability, Situation};
+use kube::ResourceExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// The longest delay that a `calls` fault may add.
+const LONGEST_DELAY: Duration = Duration::from_secs(600);
+
+/// The calls from all pods of one workload to all pods of another, including pods that start during the fault.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Calls {
+    /// The workload that calls.
+    pub from: String,
+    /// The workload that is called.
+    pub to: String,
+    /// The ports of the called pods. Defaults to all ports that they declare.
+    #[serde(default)]
+    pub ports: Vec<u16>,
+    /// What happens to the calls.
+    pub are: CallsAre,
+}
+
+/// What happens to calls.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub enum CallsAre {
+    /// New connections are refused, and open ones reset.
+    Refused,
+    /// All packets are dropped.
+    Unanswered,
+    /// Connections are reset when they are used.
+    Reset,
+    /// Each packet is delayed by this time.
+    Delayed(HumanDuration),
+    /// This share of the packets is dropped, from 1% to 100%.
+    Lossy(Percent),
+}
+
+#[async_trait]
+impl Kind for Calls {
+    fn properties(&self) -> Properties {
+        let needs =
+            if matches!(self.are, CallsAre::Delayed(_)) { Capability::DelayTraffic } else { Capability::ShapeNetwork };
+        Properties::new(Hits::Other).has(Effect::CallsDisturbed).needs(needs).during(self.situation_with(&[]))
+    }
+
+    fn workloads(&self) -> Vec<&str> {
+        vec![&self.from, &self.to]
+    }
+
+    fn problem(&self) -> Option<&'static str> {
+        match self.are {
+            CallsAre::Delayed(delay) if delay.0.is_zero() || delay.0 > LONGEST_DELAY => {
+                Some("a delay is from 1ms to 10m")
+            }
+            CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
+            _ => None,
+        }
+    }
+
+    async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
+        let ctx = site.ctx;
+        let caller = victims::workload(ctx, &self.from)?;
+        let callee = victims::workload(ctx, &self.to)?;
+        let effect = match self.are {
+            CallsAre::Refused => traffic::Effect::Refuse,
+            CallsAre::Unanswered => traffic::Effect::Partition,
+            CallsAre::Reset => traffic::Effect::Reset,
+            CallsAre::Delayed(delay) => traffic::Effect::Delay { ms: delay.0.as_millis() as u32 },
+            CallsAre::Lossy(share) => traffic::Effect::Loss { percent: share.0.round() as u8 },
+        };
+        // A refusal or reset applies in both directions, so that both ends of a connection are reset.
+        let both_ways = matches!(self.are, CallsAre::Refused | CallsAre::Reset);
+        let ports =
+            if self.ports.is_empty() { declared_ports(ctx, &callee) } else { self.ports.iter().copied().collect() };
+        let fault = TrafficFault {
+            from: parties(ctx, &caller),
+            to: parties(ctx, &callee),
+            both_ways,
+            ports: Vec::from_iter(ports),
+            effect,
+        };
+        Ok(Injection::of([DisturbTraffic::new(fault).following(vec![caller], vec![callee])]))
+    }
+}
+
+impl Calls {
+    /// The situation while these calls and `others` are disturbed. It names only what happens to these.
+    pub fn situation_with(&self, others: &[&Self]) -> Situation {
+        let ends =
+            |calls: &&Calls| format!("from {} to {}", without_namespace(&calls.from), without_namespace(&calls.to));
+        let ends = list(&[self].iter().chain(others).map(ends).collect::<Vec<_>>());
+        let (kind, what, how) = match self.are {
+            CallsAre::Delayed(delay) => ("dependency-slow", "calls", format!("delayed by {delay}")),
+            CallsAre::Lossy(_) => ("dependency-slow", "connections", "lossy".to_owned()),
+            CallsAre::Refused => ("dependency-away", "connections", "refused".to_owned()),
+            CallsAre::Unanswered => ("dependency-away", "connections", "unanswered".to_owned()),
+            CallsAre::Reset => ("dependency-away", "connections", "reset".to_owned()),
+        };
+        Situation::described(kind, format!("while {what} {ends} are {how}"), format!("after {what} {ends} were {how}"))
+    }
+}
+
+/// All ports that the pods of a workload declare.
+pub fn declared_ports(ctx: &LiveContext, callee: &WorkloadRef) -> BTreeSet<u16> {
+    let all = Manifest::rendered(ctx.deployed_objects());
+
+    let manifests = Manifests::new(&all);
+    let found = manifests
+        .workloads
+        .iter()
+        .filter(|workload| (workload.namespace, workload.name) == (&callee.namespace, &callee.name));
+    found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
+}
+
+/// The current pods of a workload.
+pub(super) fn parties(ctx: &LiveContext, workload: &WorkloadRef) -> Vec<Party> {
+    let snapshot = ctx.view().snapshot();
+    let staying = workload.pods(&snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
+    staying.map(|pod| Party::pod(&workload.namespace, pod.name_any())).collect()
+}
