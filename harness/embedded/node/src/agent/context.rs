@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use embedded_apimachinery::object::{self, Object};
+use embedded_apimachinery::object;
 use embedded_apimachinery::recorder::Recorder;
 use embedded_apimachinery::resource::{
     CONFIG_MAPS, NODES, PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, SECRETS, SERVICES,
@@ -15,7 +15,6 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use tokio_util::task::TaskTracker;
 
-use super::env::Lookup;
 use super::network::PodNetwork;
 use super::power::Power;
 use super::pulls::Pulls;
@@ -115,29 +114,5 @@ impl Node {
     /// The directory with a pod's volumes, logs and termination messages.
     pub fn directory_of(&self, pod_uid: &str) -> PathBuf {
         self.machine.directory.join(pod_uid)
-    }
-}
-
-/// Objects of a pod's namespace.
-pub struct NamespaceLookup<'a> {
-    pub store: &'a Store,
-    pub namespace: &'a str,
-}
-
-impl Lookup for NamespaceLookup<'_> {
-    fn config_map(&self, name: &str) -> Option<Object> {
-        self.store.get(&CONFIG_MAPS, self.namespace, name)
-    }
-
-    fn secret(&self, name: &str) -> Option<Object> {
-        self.store.get(&SECRETS, self.namespace, name)
-    }
-
-    fn services(&self) -> Vec<Object> {
-        let mut services = self.store.list(&SERVICES, Some(self.namespace));
-        if self.namespace != "default" {
-            services.extend(self.store.get(&SERVICES, "default", "kubernetes"));
-        }
-        services
     }
 }

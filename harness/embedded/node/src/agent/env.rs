@@ -2,19 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use embedded_apimachinery::Store;
 use embedded_apimachinery::object::{self, Object};
+use embedded_apimachinery::resource::{CONFIG_MAPS, SECRETS, SERVICES};
 use serde_json::Value;
 
 use super::env_file;
 use super::fields::{self, NodeFacts};
-
-/// Looks up ConfigMaps, Secrets and Services of the pod's namespace.
-pub trait Lookup {
-    fn config_map(&self, name: &str) -> Option<Object>;
-    fn secret(&self, name: &str) -> Option<Object>;
-    /// Services of the pod's namespace, and `kubernetes` of the default one.
-    fn services(&self) -> Vec<Object>;
-}
 
 /// Reads a file, given the name of a volume and a path in it.
 pub type ReadFile<'a> = &'a dyn Fn(&str, &str) -> std::io::Result<String>;
@@ -25,12 +19,17 @@ pub fn resolve(
     pod: &Value,
     container: &Value,
     facts: &NodeFacts,
-    lookup: &dyn Lookup,
+    store: &Store,
     read_file: ReadFile<'_>,
 ) -> Result<Vec<(String, String)>, String> {
+    let namespace = object::namespace(pod);
+    let mut visible = store.list(&SERVICES, Some(namespace));
+    if namespace != "default" {
+        visible.extend(store.get(&SERVICES, "default", "kubernetes"));
+    }
     let mut services = BTreeMap::new();
     let has_service_links = pod.pointer("/spec/enableServiceLinks").and_then(Value::as_bool).unwrap_or(true);
-    for service in lookup.services() {
+    for service in visible {
         if has_service_links || object::name(&service) == "kubernetes" {
             service_variables(&service, &mut services);
         }
@@ -38,7 +37,7 @@ pub fn resolve(
     let mut env: Vec<(String, String)> = Vec::new();
     for source in object::list_at(container, "/envFrom") {
         let prefix = object::str_at(source, "/prefix");
-        for (key, value) in whole_source(source, lookup)? {
+        for (key, value) in whole_source(source, store, namespace)? {
             set(&mut env, format!("{prefix}{key}"), value);
         }
     }
@@ -47,7 +46,7 @@ pub fn resolve(
         let name = object::str_at(variable, "/name").to_owned();
         let value = match variable.get("valueFrom") {
             Some(from) if from["fileKeyRef"].is_object() => of_file(&from["fileKeyRef"], read_file)?,
-            Some(from) => reference(pod, container, from, facts, lookup)?,
+            Some(from) => reference(pod, container, from, facts, store)?,
             None => {
                 let known = |name: &str| {
                     let find = |list: &[(String, String)]| list.iter().find(|(k, _)| k == name).map(|(_, v)| v.clone());
@@ -73,13 +72,13 @@ fn set(env: &mut Vec<(String, String)>, name: String, value: String) {
 }
 
 /// A ConfigMap or Secret as a whole, for `envFrom`.
-fn whole_source(source: &Value, lookup: &dyn Lookup) -> Result<BTreeMap<String, String>, String> {
+fn whole_source(source: &Value, store: &Store, namespace: &str) -> Result<BTreeMap<String, String>, String> {
     let (kind, reference) = match (source.get("configMapRef"), source.get("secretRef")) {
         (Some(reference), _) => (Kind::ConfigMap, reference),
         (None, Some(reference)) => (Kind::Secret, reference),
         (None, None) => return Ok(BTreeMap::new()),
     };
-    match kind.find(object::str_at(reference, "/name"), lookup) {
+    match kind.find(store, namespace, object::str_at(reference, "/name")) {
         Ok(found) => {
             let text = |(key, value): (String, Vec<u8>)| (key, String::from_utf8_lossy(&value).into_owned());
             Ok(kind.data(&found)?.into_iter().map(text).collect())
@@ -95,7 +94,7 @@ fn reference(
     container: &Value,
     from: &Value,
     facts: &NodeFacts,
-    lookup: &dyn Lookup,
+    store: &Store,
 ) -> Result<Option<String>, String> {
     if let Some(field) = from.get("fieldRef") {
         let path = object::str_at(field, "/fieldPath");
@@ -114,11 +113,11 @@ fn reference(
     let name = object::str_at(reference, "/name");
     let key = object::str_at(reference, "/key");
     let namespace = object::namespace(pod);
-    let value = match kind.find(name, lookup) {
+    let value = match kind.find(store, namespace, name) {
         Ok(found) => kind
             .data(&found)?
             .remove(key)
-            .ok_or_else(|| format!("couldn't find key {key} in {} {namespace}/{name}", kind.title())),
+            .ok_or_else(|| format!("couldn't find key {key} in {kind} {namespace}/{name}")),
         Err(message) => Err(message),
     };
     match value {
@@ -160,21 +159,17 @@ pub fn with_expanded_probes(container: &Value) -> Value {
 }
 
 /// The two kinds of objects that carry configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 pub enum Kind {
     ConfigMap,
     Secret,
 }
 
 impl Kind {
-    fn title(self) -> &'static str {
-        self.into()
-    }
-
-    pub fn find(self, name: &str, lookup: &dyn Lookup) -> Result<Object, String> {
+    pub fn find(self, store: &Store, namespace: &str, name: &str) -> Result<Object, String> {
         let (found, noun) = match self {
-            Self::ConfigMap => (lookup.config_map(name), "configmap"),
-            Self::Secret => (lookup.secret(name), "secret"),
+            Self::ConfigMap => (store.get(&CONFIG_MAPS, namespace, name), "configmap"),
+            Self::Secret => (store.get(&SECRETS, namespace, name), "secret"),
         };
         found.ok_or_else(|| format!("{noun} \"{name}\" not found"))
     }
@@ -184,7 +179,7 @@ impl Kind {
         use base64::Engine;
         let decode = |(key, text): (String, String)| match base64::engine::general_purpose::STANDARD.decode(text) {
             Ok(bytes) => Ok((key, bytes)),
-            Err(_) => Err(format!("the key {key} of {} {} is not base64", self.title(), object::name(object))),
+            Err(_) => Err(format!("the key {key} of {self} {} is not base64", object::name(object))),
         };
         let (plain, encoded) = match self {
             Self::ConfigMap => ("/data", "/binaryData"),
@@ -252,32 +247,25 @@ fn service_variables(service: &Value, variables: &mut BTreeMap<String, String>) 
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
+    use crate::agent::fields::tests::facts;
     use serde_json::json;
-    use std::net::IpAddr;
 
-    struct Objects;
-
-    impl Lookup for Objects {
-        fn config_map(&self, name: &str) -> Option<Object> {
-            (name == "cm").then(|| Object::new(json!({"data": {"a": "1", "b": "two"}})))
-        }
-        fn secret(&self, name: &str) -> Option<Object> {
-            (name == "s").then(|| Object::new(json!({"data": {"k": "aGlkZGVu"}})))
-        }
-        fn services(&self) -> Vec<Object> {
-            let ports = json!([{"name": "http", "port": 80, "protocol": "TCP"}]);
-            vec![Object::new(
-                json!({"metadata": {"name": "my-svc"}, "spec": {"clusterIP": "10.96.0.9", "ports": ports}}),
-            )]
-        }
+    /// A ConfigMap, a Secret and a Service in the namespace `ns`.
+    pub fn store() -> Store {
+        let store = Store::default();
+        let metadata = |name: &str| json!({"namespace": "ns", "name": name});
+        store.put(&CONFIG_MAPS, json!({"metadata": metadata("cm"), "data": {"a": "1", "b": "two"}}));
+        store.put(&SECRETS, json!({"metadata": metadata("s"), "data": {"k": "aGlkZGVu"}}));
+        let spec = json!({"clusterIP": "10.96.0.9", "ports": [{"name": "http", "port": 80, "protocol": "TCP"}]});
+        store.put(&SERVICES, json!({"metadata": metadata("my-svc"), "spec": spec}));
+        store
     }
 
     fn environment(container: Value) -> Result<BTreeMap<String, String>, String> {
         let pod = json!({"metadata": {"name": "p", "namespace": "ns"}, "spec": {}});
-        let facts = NodeFacts { host_ip: IpAddr::from([1, 1, 1, 1]), pod_ip: None, allocatable: json!({}) };
-        resolve(&pod, &container, &facts, &Objects, &|_, _| Ok(String::new())).map(|env| env.into_iter().collect())
+        resolve(&pod, &container, &facts(), &store(), &|_, _| Ok(String::new())).map(|env| env.into_iter().collect())
     }
 
     #[test]

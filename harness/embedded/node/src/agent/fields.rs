@@ -76,11 +76,11 @@ pub fn resource(container: &Value, reference: &Value, facts: &NodeFacts) -> Opti
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use serde_json::json;
 
-    fn facts() -> NodeFacts {
+    pub fn facts() -> NodeFacts {
         let pod_ip = Some(IpAddr::from([10, 244, 1, 2]));
         NodeFacts { host_ip: IpAddr::from([10, 200, 0, 1]), pod_ip, allocatable: json!({"cpu": "8", "memory": "1Gi"}) }
     }

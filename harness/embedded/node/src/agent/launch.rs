@@ -13,7 +13,7 @@ use embedded_apimachinery::quantity::Quantity;
 use serde_json::Value;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::context::{NamespaceLookup, Node};
+use super::context::Node;
 use super::fields::NodeFacts;
 use super::network::Attachment;
 use super::slot::{Running, Slot, State, Terminated};
@@ -118,9 +118,8 @@ fn container_config(
     target: Option<i32>,
     slot: &Slot,
 ) -> Result<ContainerConfig, String> {
-    let lookup = NamespaceLookup { store: node.machine.store.as_ref(), namespace: object::namespace(pod) };
-    let variables =
-        env::resolve(pod, container, &sandbox.facts, &lookup, &|volume, path| sandbox.volumes.read(volume, path))?;
+    let read_file = |volume: &str, path: &str| sandbox.volumes.read(volume, path);
+    let variables = env::resolve(pod, container, &sandbox.facts, &node.machine.store, &read_file)?;
     let accounts = image.real.as_ref().map_or_else(Accounts::debian_defaults, |real| real.accounts.clone());
     let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;
     // Add the primary group to the additional groups, as containerd does since CVE-2023-25173.

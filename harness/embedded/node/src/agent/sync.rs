@@ -7,7 +7,6 @@ use embedded_apimachinery::resource::{CLUSTER_TRUST_BUNDLES, NODES};
 use serde_json::Value;
 
 use super::backoff;
-use super::context::NamespaceLookup;
 use super::env;
 use super::fields::NodeFacts;
 use super::hooks;
@@ -158,10 +157,7 @@ impl Worker {
         }
         let mut volumes = self.node.volumes_of(&self.pod);
         let facts = NodeFacts { host_ip: self.node.address, pod_ip: None, allocatable: self.node.allocatable.clone() };
-        let mounted = with_sources(self, &facts, |sources, worker| {
-            volumes.mount_all(worker.node.machine.store.as_ref(), sources)
-        });
-        if let Err(failure) = mounted {
+        if let Err(failure) = with_sources(self, &facts, |sources| volumes.mount_all(sources)) {
             for error in volumes.unmount_all() {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
             }
@@ -230,7 +226,7 @@ impl Worker {
     pub(super) fn refresh_volumes(&mut self) {
         let Some(mut sandbox) = self.sandbox.take() else { return };
         let facts = sandbox.facts.clone();
-        if let Err(failure) = with_sources(self, &facts, |sources, _| sandbox.volumes.refresh(sources)) {
+        if let Err(failure) = with_sources(self, &facts, |sources| sandbox.volumes.refresh(sources)) {
             self.node.recorder.warning(&self.pod, "FailedMount", failure.message);
         }
         self.sandbox = Some(sandbox);
@@ -441,24 +437,12 @@ fn status_is_final(worker: &Worker) -> bool {
 }
 
 /// Calls `action` with the sources of the pod's volumes.
-fn with_sources<T>(worker: &Worker, facts: &NodeFacts, action: impl FnOnce(&Sources<'_>, &Worker) -> T) -> T {
+fn with_sources<T>(worker: &Worker, facts: &NodeFacts, action: impl FnOnce(&Sources<'_>) -> T) -> T {
     let pod = worker.pod.as_ref();
-    let namespace = object::namespace(pod);
-    let lookup = NamespaceLookup { store: worker.node.machine.store.as_ref(), namespace };
+    let store = worker.node.machine.store.as_ref();
     let token = |audience: &str, seconds: i64| worker.tokens.get(audience, seconds);
     let certificate = |source: &Value| worker.certificates.get(source);
     let layers = |image: &str| images::volume_layers(&worker.node, pod, image);
-    let trust_bundles = &worker.node.machine.store.list(&CLUSTER_TRUST_BUNDLES, None);
-    action(
-        &Sources {
-            pod,
-            facts,
-            lookup: &lookup,
-            token: &token,
-            certificate: &certificate,
-            layers: &layers,
-            trust_bundles,
-        },
-        worker,
-    )
+    let trust_bundles = &store.list(&CLUSTER_TRUST_BUNDLES, None);
+    action(&Sources { pod, facts, store, token: &token, certificate: &certificate, layers: &layers, trust_bundles })
 }

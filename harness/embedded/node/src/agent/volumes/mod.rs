@@ -32,7 +32,7 @@ use std::sync::Arc;
 
 use embedded_apimachinery::object;
 use embedded_apimachinery::quantity::Quantity;
-use embedded_apimachinery::{Object, Store, pod_resources};
+use embedded_apimachinery::{Object, pod_resources};
 use nix::errno::Errno;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
@@ -111,11 +111,11 @@ impl Volumes {
     }
 
     /// Sets up every volume that is not mounted yet.
-    pub fn mount_all(&mut self, store: &Store, sources: &Sources<'_>) -> Result<(), Failure> {
+    pub fn mount_all(&mut self, sources: &Sources<'_>) -> Result<(), Failure> {
         for volume in object::list_at(sources.pod, "/spec/volumes") {
             let name = object::str_at(volume, "/name");
             if !self.mounted.contains_key(name) && !is_unused_configuration(sources.pod, volume) {
-                let mounted = self.mount_one(name, volume, store, sources).map_err(|why| Failure::new(name, why))?;
+                let mounted = self.mount_one(name, volume, sources).map_err(|why| Failure::new(name, why))?;
                 self.mounted.insert(name.to_owned(), mounted);
             }
         }
@@ -200,13 +200,7 @@ impl Volumes {
         errors
     }
 
-    fn mount_one(
-        &mut self,
-        name: &str,
-        volume: &Value,
-        store: &Store,
-        sources: &Sources<'_>,
-    ) -> Result<Volume, String> {
+    fn mount_one(&mut self, name: &str, volume: &Value, sources: &Sources<'_>) -> Result<Volume, String> {
         if let Some(payload) = payload::for_volume(volume, sources) {
             let path = self.write_payload(name, payload?).map_err(|error| error.to_string())?;
             for inner in mounted_within(name, sources.pod) {
@@ -223,7 +217,7 @@ impl Volumes {
             self.empty_dir(name, spec, sources.pod).map_err(|error| error.to_string())?
         } else if let Some(spec) = volume.get("hostPath") {
             self.bind(name, &self.host_paths.open(&self.node, spec)?)?
-        } else if let Some(volume) = pvc::persistent_volume(store, sources.pod, volume) {
+        } else if let Some(volume) = pvc::persistent_volume(sources.store, sources.pod, volume) {
             let volume = volume?;
             let path = self.persistent(name, &volume)?;
             // A volume that many nodes can use is a network file system, whose server does not lose power.

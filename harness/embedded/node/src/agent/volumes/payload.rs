@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use embedded_apimachinery::{Object, object};
+use embedded_apimachinery::{Object, Store, object};
 use serde_json::Value;
 
 use super::{trust_bundles, unsupported};
-use crate::agent::env::{Kind, Lookup};
+use crate::agent::env::Kind;
 use crate::agent::fields::{self, NodeFacts};
 
 /// A file of a volume: contents and permission bits.
@@ -31,7 +31,7 @@ pub struct Credentials {
 pub struct Sources<'a> {
     pub pod: &'a Value,
     pub facts: &'a NodeFacts,
-    pub lookup: &'a dyn Lookup,
+    pub store: &'a Store,
     /// Issues a token for the pod's service account, given the audience (empty for the API server) and lifetime in
     /// seconds.
     pub token: &'a dyn Fn(&str, i64) -> Result<String, String>,
@@ -95,7 +95,7 @@ fn for_source(kind: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Res
 
 fn keys(kind: Kind, name: &str, spec: &Value, mode: u32, sources: &Sources<'_>) -> Result<Payload, String> {
     let optional = object::bool_at(spec, "/optional");
-    let data = match kind.find(name, sources.lookup) {
+    let data = match kind.find(sources.store, object::namespace(sources.pod), name) {
         Ok(found) => kind.data(&found)?,
         Err(_) if optional => return Ok(Payload::new()),
         Err(message) => return Err(message),
@@ -150,47 +150,29 @@ fn mode_of(spec: &Value, pointer: &str, default: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::agent::env::tests::store;
+    use crate::agent::fields::tests::facts;
     use serde_json::json;
-    use std::net::IpAddr;
-
-    struct Objects;
-
-    impl Lookup for Objects {
-        fn config_map(&self, name: &str) -> Option<Object> {
-            (name == "cm").then(|| Object::new(json!({"data": {"a": "A", "b": "B"}})))
-        }
-        fn secret(&self, _: &str) -> Option<Object> {
-            None
-        }
-        fn services(&self) -> Vec<Object> {
-            Vec::new()
-        }
-    }
 
     fn payload(volume: Value) -> Result<Payload, String> {
         let pod = json!({"metadata": {"namespace": "ns", "labels": {"app": "p"}}});
-        let facts = NodeFacts { host_ip: IpAddr::from([1, 1, 1, 1]), pod_ip: None, allocatable: json!({}) };
-        let token = |audience: &str, _: i64| Ok(format!("token for {audience}"));
-        for_volume(
-            &volume,
-            &Sources {
-                pod: &pod,
-                facts: &facts,
-                lookup: &Objects,
-                token: &token,
-                certificate: &|_| Err(String::new()),
-                layers: &|_| Err(String::new()),
-                trust_bundles: &[],
-            },
-        )
-        .unwrap()
+        let sources = Sources {
+            pod: &pod,
+            facts: &facts(),
+            store: &store(),
+            token: &|audience, _| Ok(format!("token for {audience}")),
+            certificate: &|_| Err(String::new()),
+            layers: &|_| Err(String::new()),
+            trust_bundles: &[],
+        };
+        for_volume(&volume, &sources).unwrap()
     }
 
     #[test]
     fn items_choose_keys_paths_and_modes() {
         let items = json!([{"key": "a", "path": "dir/x", "mode": 0o400}]);
         let files = payload(json!({"configMap": {"name": "cm", "items": items, "defaultMode": 0o600}})).unwrap();
-        assert_eq!(files, Payload::from([("dir/x".into(), File { contents: b"A".to_vec(), mode: 0o400 })]));
+        assert_eq!(files, Payload::from([("dir/x".into(), File { contents: b"1".to_vec(), mode: 0o400 })]));
         let all = payload(json!({"configMap": {"name": "cm", "defaultMode": 0o600}})).unwrap();
         assert!(all.len() == 2 && all.values().all(|file| file.mode == 0o600));
     }
