@@ -52,6 +52,16 @@ pub struct Machine {
     pub speeds: Speeds,
 }
 
+impl Machine {
+    /// Runs blocking work on the synced files.
+    pub(super) async fn with_synced(&self, work: impl FnOnce(&SyncedFiles) + Send + 'static) {
+        let synced = self.synced.clone();
+        if let Err(error) = tokio::task::spawn_blocking(move || work(&synced)).await {
+            tracing::error!("files of persistent volumes: {error}");
+        }
+    }
+}
+
 /// One node of the cluster.
 pub struct Node {
     pub machine: Arc<Machine>,

@@ -99,7 +99,6 @@ pub async fn start(
 fn start_error(message: String, container_id: &str) -> Terminated {
     Terminated {
         exit_code: 128,
-        signal: None,
         reason: "StartError".into(),
         message,
         started_at: DateTime::UNIX_EPOCH,

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::NodeAgent;
 use super::power::Phase;
+use super::slot::Slot;
 use crate::runtime::Usage;
 
 /// The latest measurement.
@@ -35,12 +36,6 @@ const SHORTEST_WINDOW: Duration = Duration::from_secs(1);
 struct Sample {
     usage: Usage,
     at: DateTime<Utc>,
-}
-
-struct Running {
-    name: String,
-    id: String,
-    since: DateTime<Utc>,
 }
 
 /// CPU in nanocores, and memory in bytes.
@@ -96,13 +91,14 @@ impl NodeAgent {
         let mut pods = Vec::new();
         for (key, node, containers) in self.running() {
             let Some(pod) = self.machine.store.get(&PODS, &key.namespace, &key.name) else { continue };
-            let rate = |running: &Running| {
+            let rate = |slot: &Slot| {
+                let running = slot.running()?;
                 let rate =
                     Rate::from_samples(*samples.get(&running.id)?, before.get(&running.id).copied(), running.since)?;
-                let cpu = self.simulated(&pod, &running.name, "cpu").map_or(rate.cpu, |milli| milli * 1_000_000);
-                let memory = self.simulated(&pod, &running.name, "memory");
+                let cpu = self.simulated(&pod, &slot.name, "cpu").map_or(rate.cpu, |milli| milli * 1_000_000);
+                let memory = self.simulated(&pod, &slot.name, "memory");
                 let memory = memory.and_then(|milli| u64::try_from(milli / 1000).ok()).unwrap_or(rate.memory);
-                Some((running.name.clone(), Rate { cpu, memory }))
+                Some((slot.name.clone(), Rate { cpu, memory }))
             };
             let rates: Vec<(String, Rate)> = containers.iter().filter_map(rate).collect();
             let sum = rates.iter().fold(Rate::default(), |sum, (_, rate)| sum.plus(*rate));
@@ -121,17 +117,13 @@ impl NodeAgent {
         samples
     }
 
-    /// Lists the pods on nodes that are on. Each entry has the pod, the name of its node and its running containers.
-    fn running(&self) -> Vec<(ObjectKey, String, Vec<Running>)> {
+    /// Lists the pods on nodes that are on. Each entry has the pod, the name of its node and its containers.
+    fn running(&self) -> Vec<(ObjectKey, String, Vec<Slot>)> {
         let pods = self.pods.lock();
         let is_on = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::On);
         let found = pods.iter().filter(|(_, entry)| is_on(&entry.node)).map(|(key, entry)| {
-            let slots = entry.directory.lock();
-            let running = slots.values().filter_map(|slot| {
-                let running = slot.running()?;
-                Some(Running { name: slot.name.clone(), id: running.id.clone(), since: running.since })
-            });
-            (key.clone(), entry.node.clone(), running.collect())
+            let slots = entry.directory.lock().values().cloned().collect();
+            (key.clone(), entry.node.clone(), slots)
         });
         found.collect()
     }

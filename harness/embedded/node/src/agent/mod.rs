@@ -145,7 +145,7 @@ impl NodeAgent {
         loop {
             let change = watcher.next().await;
             if let Some(pod) = change.after {
-                self.deliver(pod);
+                self.deliver_to(&mut self.pods.lock(), pod);
             } else {
                 let uid = object::uid(change.object());
                 self.remove(&ObjectKey::from_object(change.object()), uid);
@@ -182,11 +182,6 @@ impl NodeAgent {
                 self.machine.attached.wake_waiting_pods();
             }
         }
-    }
-
-    fn deliver(&self, pod: Object) {
-        let mut pods = self.pods.lock();
-        self.deliver_to(&mut pods, pod);
     }
 
     /// Sends a pod to its worker. Starts a worker if the pod is new, and first stops the worker of an earlier pod with

@@ -2,8 +2,9 @@
 
 use tokio::sync::watch;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Phase {
+    #[default]
     On,
     /// Everything keeps running, but the kubelet cannot reach the API server.
     Disconnected,
@@ -21,22 +22,16 @@ impl Phase {
 }
 
 /// The power state of one node, which tasks can wait on.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Power {
     state: watch::Sender<State>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct State {
     phase: Phase,
     /// The number of reboots. Work from before a reboot is not resumed.
     reboots: u64,
-}
-
-impl Default for Power {
-    fn default() -> Self {
-        Self { state: watch::Sender::new(State { phase: Phase::On, reboots: 0 }) }
-    }
 }
 
 impl Power {

@@ -81,7 +81,6 @@ pub struct Running {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Terminated {
     pub exit_code: i32,
-    pub signal: Option<i32>,
     pub reason: String,
     pub message: String,
     pub started_at: DateTime<Utc>,
@@ -202,7 +201,6 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
         if let State::Running(run) = &slot.state {
             slot.state = State::Terminated(Terminated {
                 exit_code: 255,
-                signal: None,
                 reason: "Unknown".into(),
                 message: String::new(),
                 started_at: run.since,

@@ -11,7 +11,6 @@ use tokio::sync::watch;
 
 use super::context::Node;
 use super::hooks;
-use super::message::Message;
 use super::power::Phase;
 use super::slot::{self, Role, Running, Slot};
 use super::storage;
@@ -87,7 +86,7 @@ impl Worker {
             tokio::select! {
                 _ = &mut stops => break,
                 message = self.inbox.recv() => match message {
-                    Some(message) => self.handle_while_stopping(message).await,
+                    Some(message) => Box::pin(self.take(message)).await,
                     None => return,
                 },
                 () = self.node.power.interrupted() => {
@@ -138,11 +137,6 @@ impl Worker {
                 () = async { drop(exit.wait_for(Option::is_some).await) } => {}
             }
         })
-    }
-
-    /// Handles a message as usual; a container that exits now is not restarted.
-    async fn handle_while_stopping(&mut self, message: Message) {
-        Box::pin(self.take(message)).await;
     }
 
     /// Sends SIGKILL to these containers, and waits for their exits.

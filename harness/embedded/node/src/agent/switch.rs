@@ -34,7 +34,7 @@ impl NodeAgent {
         if node.power.phase() == Phase::Off {
             return Ok(());
         }
-        self.with_synced(SyncedFiles::note_written_through).await;
+        self.machine.with_synced(SyncedFiles::note_written_through).await;
         {
             // From here on the node accepts no pods.
             let mut pods = self.pods.lock();
@@ -46,7 +46,7 @@ impl NodeAgent {
         node.workers.wait().await;
         node.workers.reopen();
         let name = name.to_owned();
-        self.with_synced(move |synced| synced.lose_power(&name)).await;
+        self.machine.with_synced(move |synced| synced.lose_power(&name)).await;
         Ok(())
     }
 
@@ -62,15 +62,7 @@ impl NodeAgent {
 
     /// Marks all data on the persistent volumes of all nodes as written to disk, so that it survives a power loss.
     pub async fn sync_disks(&self) {
-        self.with_synced(SyncedFiles::write_back).await;
-    }
-
-    /// Runs blocking work on the synced files.
-    async fn with_synced(&self, work: impl FnOnce(&SyncedFiles) + Send + 'static) {
-        let synced = self.machine.synced.clone();
-        if let Err(error) = tokio::task::spawn_blocking(move || work(&synced)).await {
-            tracing::error!("files of persistent volumes: {error}");
-        }
+        self.machine.with_synced(SyncedFiles::write_back).await;
     }
 
     /// Freezes a node's containers and kubelet. Idempotent.

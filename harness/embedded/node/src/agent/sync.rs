@@ -86,7 +86,7 @@ impl Worker {
                 return self.end().await;
             }
         }
-        if status_is_final(self) {
+        if super::status::phase(&self.pod, &self.slots, &self.facts()).is_final() {
             return self.end().await;
         }
         match wake {
@@ -103,7 +103,7 @@ impl Worker {
 
     /// Finishes a pod that has terminated. If the pod is being deleted, this leaves its final status visible for a
     /// moment, and then deletes the Pod object.
-    fn settle(&mut self) -> Next {
+    pub(super) fn settle(&mut self) -> Next {
         if self.removed {
             self.remove_files();
             return Next::Finished;
@@ -430,10 +430,6 @@ impl Worker {
         // Sync again at once, so that the status shows the back-off right after the error.
         if backs_off { Instant::now() } else { Instant::now() + RETRY }
     }
-}
-
-fn status_is_final(worker: &Worker) -> bool {
-    super::status::phase(&worker.pod, &worker.slots, &worker.facts()).is_final()
 }
 
 /// Calls `action` with the sources of the pod's volumes.

@@ -175,7 +175,7 @@ impl Worker {
             if self.status_pending {
                 self.publish();
             }
-            let wake = match if ended_before { self.await_deletion() } else { self.sync().await } {
+            let wake = match if ended_before { self.settle() } else { self.sync().await } {
                 Next::Finished => return,
                 Next::Wait => None,
                 Next::At(time) => Some(time),
@@ -199,17 +199,6 @@ impl Worker {
                 () = self.node.power.connected(), if self.needs_catch_up || self.status_pending => {}
             }
         }
-    }
-
-    fn await_deletion(&mut self) -> Next {
-        if self.removed {
-            self.remove_files();
-            return Next::Finished;
-        }
-        if object::is_deleting(&self.pod) {
-            return self.remove_object();
-        }
-        Next::Wait
     }
 
     /// Catches up on changes to the pod that were missed while the node was disconnected.
@@ -299,7 +288,6 @@ impl Worker {
         let message = self.termination_message(container, run, &exit).await;
         let terminated = Terminated {
             exit_code: exit.code,
-            signal: exit.signal,
             reason: reason(&exit).into(),
             message,
             started_at: running.since,
@@ -346,11 +334,11 @@ impl Worker {
             Report::Started => slot.started = true,
             Report::Ready(ready) => {
                 let was_ready = std::mem::replace(&mut slot.ready, ready);
-                if ready && !was_ready && has_pvc(&pod) {
+                if ready && !was_ready && !pvc_names(&pod).is_empty() {
                     keep_written(&node).await;
                 }
             }
-            Report::Unhealthy { message, .. } => {
+            Report::Unhealthy(message) => {
                 node.event("Warning", &pod, container, "Unhealthy", message);
                 return;
             }
@@ -382,7 +370,6 @@ impl Worker {
             pod_ip: self.address,
             start_time: self.started_at,
             sandbox_ready: self.sandbox.is_some(),
-            stopped_for_good: self.settled.is_some(),
             settled: self.settled.is_some(),
             is_restarting_all: self.is_restarting_all,
             failure_reason: self.failure_reason.clone(),
@@ -403,19 +390,12 @@ impl Worker {
     }
 }
 
-fn has_pvc(pod: &Object) -> bool {
-    !pvc_names(pod).is_empty()
-}
-
 /// Marks everything on the node's volumes as written to disk. This is called when a probe makes a container ready. In
 /// production, the data that a pod writes at startup has long been on disk when a fault occurs. Here a fault can follow
 /// within seconds, and must not lose that data.
 async fn keep_written(node: &Arc<Node>) {
-    let synced = node.machine.synced.clone();
     let name = node.name.clone();
-    if let Err(error) = tokio::task::spawn_blocking(move || synced.keep_written(&name)).await {
-        tracing::error!("files of persistent volumes: {error}");
-    }
+    node.machine.with_synced(move |synced| synced.keep_written(&name)).await;
 }
 
 /// Reads at most the last `limit` bytes of a file, since the container may have written any amount to it.

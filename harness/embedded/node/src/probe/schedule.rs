@@ -23,11 +23,8 @@ pub enum Report {
     /// The startup probe has passed, or there is none.
     Started,
     Ready(bool),
-    /// An attempt has failed. `message` is the text of the `Unhealthy` event.
-    Unhealthy {
-        kind: Kind,
-        message: String,
-    },
+    /// An attempt has failed with this text of an `Unhealthy` event.
+    Unhealthy(String),
     /// An attempt has succeeded with this text of a `ProbeWarning` event.
     Warning(String),
     /// The container must be killed: its liveness or startup probe reached the failure threshold. This is the last
@@ -121,7 +118,7 @@ impl Worker<'_> {
             ticks.tick().await;
             let outcome = self.attempt().await;
             if let Some(message) = message(self.kind, &outcome) {
-                let _ = self.reports.send(Report::Unhealthy { kind: self.kind, message });
+                let _ = self.reports.send(Report::Unhealthy(message));
             }
             if let Some(decided) = tracker.record(&outcome).and_then(&mut decide) {
                 return decided;
@@ -210,7 +207,7 @@ mod tests {
             let mut seen = Vec::new();
             while let Some(report) = receiver.recv().await {
                 // Unhealthy attempts are events, tested below.
-                if !matches!(report, Report::Unhealthy { .. }) {
+                if !matches!(report, Report::Unhealthy(_)) {
                     seen.push((u64::try_from(started_at.elapsed().as_millis()).unwrap(), report));
                 }
             }

@@ -145,14 +145,9 @@ pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<
     let mut mounts = standard_mounts(unconfined);
     // Mount the cgroup, because runtimes such as the JVM read their limits from it to size their heaps and pools.
     let sees_cgroup = cgroup.is_some() && matches!(config.root, Root::Layers { .. });
-    mounts.extend(sees_cgroup.then(|| {
-        json!({
-            "destination": "/sys/fs/cgroup",
-            "type": "cgroup",
-            "source": "cgroup",
-            "options": ["nosuid", "noexec", "nodev", "ro"],
-        })
-    }));
+    if sees_cgroup {
+        mounts.push(file_system("/sys/fs/cgroup", "cgroup", "cgroup", &["nosuid", "noexec", "nodev", "ro"]));
+    }
     mounts.extend(system_mounts.iter().chain(&config.mounts).map(mount));
     let mut linux = json!({
         "namespaces": namespaces(config, sees_cgroup),
@@ -175,7 +170,7 @@ pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<
     }
     json!({
         "ociVersion": "1.0.2",
-        "process": process(config, &config.args),
+        "process": process(config),
         "root": {"path": "rootfs", "readonly": config.read_only_root},
         "hostname": config.hostname,
         "mounts": mounts,
@@ -218,7 +213,7 @@ pub fn notify_syncs(spec: &mut Value, listener: &Path) {
     }
 }
 
-fn process(config: &ContainerConfig, args: &[String]) -> Value {
+fn process(config: &ContainerConfig) -> Value {
     let mut env: Vec<(&str, &str)> = Vec::new();
     for (key, value) in &config.env {
         env.retain(|(k, _)| k != key);
@@ -235,7 +230,7 @@ fn process(config: &ContainerConfig, args: &[String]) -> Value {
             "gid": config.user.gid,
             "additionalGids": config.user.additional_gids,
         },
-        "args": args,
+        "args": config.args,
         "env": env,
         "cwd": config.working_dir,
         "capabilities": {
@@ -290,23 +285,19 @@ fn namespaces(config: &ContainerConfig, with_cgroup: bool) -> Value {
 
 fn standard_mounts(unconfined: bool) -> Vec<Value> {
     let sys = if unconfined { "rw" } else { "ro" };
+    let terminals = ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"];
     vec![
-        json!({"destination": "/proc", "type": "proc", "source": "proc", "options": ["nosuid", "noexec", "nodev"]}),
-        json!({"destination": "/dev", "type": "tmpfs", "source": "tmpfs",
-            "options": ["nosuid", "strictatime", "mode=755", "size=65536k"]}),
-        json!({"destination": "/dev/pts", "type": "devpts", "source": "devpts",
-            "options": ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"]}),
-        json!({"destination": "/dev/shm", "type": "tmpfs", "source": "shm",
-            "options": ["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]}),
-        json!({"destination": "/dev/mqueue", "type": "mqueue", "source": "mqueue",
-            "options": ["nosuid", "noexec", "nodev"]}),
-        json!({
-            "destination": "/sys",
-            "type": "sysfs",
-            "source": "sysfs",
-            "options": ["nosuid", "noexec", "nodev", sys],
-        }),
+        file_system("/proc", "proc", "proc", &["nosuid", "noexec", "nodev"]),
+        file_system("/dev", "tmpfs", "tmpfs", &["nosuid", "strictatime", "mode=755", "size=65536k"]),
+        file_system("/dev/pts", "devpts", "devpts", &terminals),
+        file_system("/dev/shm", "tmpfs", "shm", &["nosuid", "noexec", "nodev", "mode=1777", "size=65536k"]),
+        file_system("/dev/mqueue", "mqueue", "mqueue", &["nosuid", "noexec", "nodev"]),
+        file_system("/sys", "sysfs", "sysfs", &["nosuid", "noexec", "nodev", sys]),
     ]
+}
+
+fn file_system(destination: &str, kind: &str, source: &str, options: &[&str]) -> Value {
+    json!({"destination": destination, "type": kind, "source": source, "options": options})
 }
 
 fn mount(mount: &Mount) -> Value {
@@ -403,7 +394,7 @@ pub(crate) mod tests {
 
     #[test]
     fn users_other_than_root_start_without_effective_capabilities() {
-        let process = process(&config(), &["true".into()]);
+        let process = process(&config());
         assert_eq!(process["capabilities"]["effective"], json!([]));
         assert_eq!(process["noNewPrivileges"], true);
     }
@@ -448,7 +439,7 @@ pub(crate) mod tests {
     fn later_environment_entries_win() {
         let mut config = config();
         config.env = vec![("A".into(), "1".into()), ("B".into(), "2".into()), ("A".into(), "3".into())];
-        assert_eq!(process(&config, &[])["env"], json!(["B=2", "A=3"]));
+        assert_eq!(process(&config)["env"], json!(["B=2", "A=3"]));
     }
 
     #[test]

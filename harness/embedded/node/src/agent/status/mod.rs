@@ -27,9 +27,7 @@ pub struct PodFacts {
     pub start_time: DateTime<Utc>,
     /// Whether the pod's network and volumes are set up.
     pub sandbox_ready: bool,
-    /// Set once no container runs or will run again: after deletion or a deadline.
-    pub stopped_for_good: bool,
-    /// Whether network and volumes were torn down after termination.
+    /// Whether the pod has terminated: no container runs or will run again, and network and volumes are torn down.
     pub settled: bool,
     /// Whether a restart rule is killing all containers.
     pub is_restarting_all: bool,
@@ -55,7 +53,7 @@ impl Phase {
 pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     let policy = object::str_at(pod, "/spec/restartPolicy");
     let of_role = |role: Role| slots.iter().filter(move |slot| slot.role == role);
-    if facts.failure_reason.is_some() && facts.stopped_for_good {
+    if facts.failure_reason.is_some() && facts.settled {
         return Phase::Failed;
     }
     let stays_down = |slot: &Slot| slot.ended().is_some_and(|ended| !slot.restarts_after(ended, policy));
@@ -63,7 +61,7 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
         return Phase::Failed;
     }
     let never_ran = |slot: &Slot| slot.running().is_none() && slot.ended().is_none();
-    if !facts.stopped_for_good {
+    if !facts.settled {
         if !was_initialised(slots) && slots.iter().any(|slot| slot.role == Role::Init && !slot.unblocks_next()) {
             return Phase::Pending;
         }
@@ -74,7 +72,7 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     if of_role(Role::Main).any(|slot| slot.running().is_some()) {
         return Phase::Running;
     }
-    if !facts.stopped_for_good && !of_role(Role::Main).all(stays_down) {
+    if !facts.settled && !of_role(Role::Main).all(stays_down) {
         return Phase::Running;
     }
     if of_role(Role::Main).all(Slot::succeeded) { Phase::Succeeded } else { Phase::Failed }

@@ -11,7 +11,6 @@ fn facts() -> PodFacts {
         pod_ip: Some(IpAddr::from([10, 244, 1, 2])),
         start_time: Utc::now(),
         sandbox_ready: true,
-        stopped_for_good: false,
         settled: false,
         failure_reason: None,
     }
@@ -29,7 +28,6 @@ fn pod(policy: &str) -> Value {
 fn ended(code: i32) -> State {
     State::Terminated(Terminated {
         exit_code: code,
-        signal: None,
         reason: if code == 0 { "Completed" } else { "Error" }.into(),
         message: String::new(),
         started_at: Utc::now(),
@@ -78,7 +76,7 @@ fn phases_follow_containers_and_restart_policy() {
 #[test]
 fn the_phase_of_a_deleted_pod_follows_its_exit_codes() {
     let pod = pod("Always");
-    let facts = PodFacts { stopped_for_good: true, settled: true, ..facts() };
+    let facts = PodFacts { settled: true, ..facts() };
     assert_eq!(phase(&pod, &slots(&pod, Some(ended(0)), Some(ended(137))), &facts), Phase::Failed);
     assert_eq!(phase(&pod, &slots(&pod, Some(ended(0)), Some(ended(0))), &facts), Phase::Succeeded);
 }

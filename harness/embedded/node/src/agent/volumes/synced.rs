@@ -37,7 +37,7 @@ const BLOCK: usize = 64 << 10;
 const COPY_INTERVAL_FACTOR: u32 = 10;
 
 /// The persistent volumes of all nodes, and what their disks hold.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct SyncedFiles {
     /// The directory for the copies. No pod can access it.
     directory: PathBuf,
@@ -109,14 +109,7 @@ fn restored(length: u64, on_disk: OnDisk) -> Option<u64> {
 impl SyncedFiles {
     /// `directory` must hold nothing else. It is created on demand.
     pub fn new(directory: PathBuf) -> Self {
-        Self {
-            directory,
-            volumes: Mutex::default(),
-            files: Mutex::default(),
-            written_through: Mutex::default(),
-            full_syncs: Coalesced::default(),
-            unseen: Mutex::default(),
-        }
+        Self { directory, ..Self::default() }
     }
 
     /// Attaches the volume at `path` to a node. Its existing content counts as on disk.
