@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use crate::support::host::{Host, eventually};
-use crate::support::{self, DEADLINE, Sandbox, pods};
+use crate::support::{self, DEADLINE, Sandbox, named_after, pods};
 use embedded_network::address::{DNS_SERVICE, KUBERNETES_SERVICE};
 use embedded_network::netns::NetNs;
 use gauntlet_embedded::admin::Client;
@@ -30,60 +30,43 @@ pub fn dispatch() {
 
 pub fn tests() -> Vec<Test> {
     vec![
-        cluster_test("stopping_leaves_nothing", stopping_leaves_nothing),
-        cluster_test("nodes_accept_pods_when_the_launch_returns", nodes_accept_pods_when_the_launch_returns).slow(),
-        cluster_test("the_api_and_dns_answer_inside_the_cluster", the_api_and_dns_answer_inside_the_cluster),
-        cluster_test(
-            "a_privileged_pod_reaches_nothing_of_the_machine",
-            a_privileged_pod_reaches_nothing_of_the_machine,
-        ),
-        cluster_test(
-            "a_released_volume_deletes_nothing_of_the_machine",
-            a_released_volume_deletes_nothing_of_the_machine,
-        ),
-        cluster_test("scripts_for_busybox_run", scripts_for_busybox_run).slow(),
-        cluster_test("sigterm_shuts_a_cluster_down_gracefully", sigterm_shuts_a_cluster_down_gracefully).slow(),
-        cluster_test("the_end_of_the_launcher_ends_the_cluster", the_end_of_the_launcher_ends_the_cluster).slow(),
-        cluster_test("a_launch_given_up_at_any_moment_leaves_nothing", a_launch_given_up_at_any_moment_leaves_nothing)
-            .slow(),
-        cluster_test("a_killed_server_is_cleaned_up_after", a_killed_server_is_cleaned_up_after).slow(),
-        cluster_test("the_death_of_a_program_ends_the_cluster_with_its_name", the_death_of_a_program_ends_the_cluster)
-            .slow(),
-        cluster_test(
-            "a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned",
-            a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned,
-        )
-        .slow(),
-        cluster_test("a_program_that_does_not_start_is_quoted", a_program_that_does_not_start_is_quoted),
-        cluster_test("a_server_without_supervisor_ends", a_server_without_supervisor_ends).slow(),
-        cluster_test("clean_removes_what_a_killed_cluster_left", clean_removes_what_a_killed_cluster_left).slow(),
-        cluster_test("nodes_that_stand_still_keep_nothing_alive", nodes_that_stand_still_keep_nothing_alive).slow(),
-        cluster_test("a_dead_cluster_makes_room_for_its_successor", a_dead_cluster_makes_room_for_its_successor).slow(),
-        cluster_test("a_detached_cluster_outlives_its_launcher", a_detached_cluster_outlives_its_launcher).slow(),
-        cluster_test("two_clusters_do_not_disturb_each_other", two_clusters_do_not_disturb_each_other).slow(),
-        cluster_test("one_of_two_racing_starts_wins", one_of_two_racing_starts_wins).slow(),
-        cluster_test("a_running_cluster_is_not_cleaned", a_running_cluster_is_not_cleaned).slow(),
-        cluster_test("a_full_disk_is_refused", a_full_disk_is_refused),
-        cluster_test("an_unusable_state_directory_is_refused", an_unusable_state_directory_is_refused),
-        cluster_test(
-            "the_control_plane_has_more_cpu_weight_than_pods",
-            the_control_plane_has_more_cpu_weight_than_pods,
-        )
-        .slow(),
-        cluster_test("root_in_a_pod_is_unprivileged_on_the_host", root_in_a_pod_is_unprivileged_on_the_host).slow(),
-        cluster_test("an_ordinary_user_has_clusters_that_own_nothing", an_ordinary_user_has_clusters_that_own_nothing)
-            .slow(),
-        cluster_test("a_wrong_configuration_is_refused", a_wrong_configuration_is_refused),
+        cluster_test(stopping_leaves_nothing),
+        cluster_test(nodes_accept_pods_when_the_launch_returns).slow(),
+        cluster_test(the_api_and_dns_answer_inside_the_cluster),
+        cluster_test(a_privileged_pod_reaches_nothing_of_the_machine),
+        cluster_test(a_released_volume_deletes_nothing_of_the_machine),
+        cluster_test(scripts_for_busybox_run).slow(),
+        cluster_test(sigterm_shuts_a_cluster_down_gracefully).slow(),
+        cluster_test(the_end_of_the_launcher_ends_the_cluster).slow(),
+        cluster_test(a_launch_given_up_at_any_moment_leaves_nothing).slow(),
+        cluster_test(a_killed_server_is_cleaned_up_after).slow(),
+        cluster_test(the_death_of_a_program_ends_the_cluster_with_its_name).slow(),
+        cluster_test(a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned).slow(),
+        cluster_test(a_program_that_does_not_start_is_quoted),
+        cluster_test(a_server_without_supervisor_ends).slow(),
+        cluster_test(clean_removes_what_a_killed_cluster_left).slow(),
+        cluster_test(nodes_that_stand_still_keep_nothing_alive).slow(),
+        cluster_test(a_dead_cluster_makes_room_for_its_successor).slow(),
+        cluster_test(a_detached_cluster_outlives_its_launcher).slow(),
+        cluster_test(two_clusters_do_not_disturb_each_other).slow(),
+        cluster_test(one_of_two_racing_starts_wins).slow(),
+        cluster_test(a_running_cluster_is_not_cleaned).slow(),
+        cluster_test(a_full_disk_is_refused),
+        cluster_test(an_unusable_state_directory_is_refused),
+        cluster_test(the_control_plane_has_more_cpu_weight_than_pods).slow(),
+        cluster_test(root_in_a_pod_is_unprivileged_on_the_host).slow(),
+        cluster_test(an_ordinary_user_has_clusters_that_own_nothing).slow(),
+        cluster_test(a_wrong_configuration_is_refused),
     ]
 }
 
-fn cluster_test<F: Future<Output = Outcome> + 'static>(name: &str, test: fn() -> F) -> Test {
-    Test::new(module_path!(), name, move || {
+fn cluster_test(body: impl AsyncFnOnce(Sandbox) -> Outcome + Send + 'static) -> Test {
+    named_after(body, |body| -> Outcome {
         live_test::require_cluster();
         live_test::require_program("redis-server");
         live_test::require_program("ip");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        runtime.block_on(test())
+        runtime.block_on(body(Sandbox::new()?))
     })
 }
 
@@ -110,14 +93,13 @@ async fn launch_busy(sandbox: &Sandbox) -> Result<Handle, Failed> {
     Ok(cluster)
 }
 
-async fn a_released_volume_deletes_nothing_of_the_machine() -> Outcome {
+async fn a_released_volume_deletes_nothing_of_the_machine(sandbox: Sandbox) -> Outcome {
     const VOLUMES: &str = "/api/v1/persistentvolumes";
     // The controller manager deletes the directory of a released `hostPath` volume only if it is below /tmp.
     let place = tempfile::tempdir_in("/tmp")?;
     let canary = place.path().join("canary");
     std::fs::create_dir(&canary)?;
     std::fs::set_permissions(&place, std::os::unix::fs::PermissionsExt::from_mode(0o777))?;
-    let sandbox = Sandbox::new()?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     let client = support::client::Client::new(cluster.kubeconfig()).await?;
     let mut events = client.watch(VOLUMES).await?;
@@ -135,8 +117,7 @@ async fn a_released_volume_deletes_nothing_of_the_machine() -> Outcome {
     if canary.exists() { Ok(()) } else { Err("the directory of the machine is gone".into()) }
 }
 
-async fn stopping_leaves_nothing() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn stopping_leaves_nothing(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
     Host::look(&sandbox).same_network_as(&before)?;
@@ -144,8 +125,7 @@ async fn stopping_leaves_nothing() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn nodes_accept_pods_when_the_launch_returns() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn nodes_accept_pods_when_the_launch_returns(sandbox: Sandbox) -> Outcome {
     let cluster = launch(Config { nodes: Config::new("a", 9).nodes, ..sandbox.config("a") }, DEADLINE).await?;
     let list = support::client::Client::new(cluster.kubeconfig()).await?.get("/api/v1/nodes").await?;
     cluster.stop(DEADLINE).await?;
@@ -154,8 +134,7 @@ async fn nodes_accept_pods_when_the_launch_returns() -> Outcome {
     if untainted == 9 { Ok(()) } else { Err(format!("{untainted} of 9 nodes accept pods").into()) }
 }
 
-async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn the_api_and_dns_answer_inside_the_cluster(sandbox: Sandbox) -> Outcome {
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     // The cluster's network namespace is mounted only in the server's mount namespace, so open it through /proc.
     let mounted = sandbox.config("a").paths().network().join("cluster");
@@ -181,8 +160,7 @@ async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
     if others.is_empty() { Ok(()) } else { Err(format!("something listens on {others:?}").into()) }
 }
 
-async fn a_privileged_pod_reaches_nothing_of_the_machine() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_privileged_pod_reaches_nothing_of_the_machine(sandbox: Sandbox) -> Outcome {
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     let printed = pods::finish(
         cluster.kubeconfig(),
@@ -194,9 +172,8 @@ async fn a_privileged_pod_reaches_nothing_of_the_machine() -> Outcome {
     if printed == "first" { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
 }
 
-async fn scripts_for_busybox_run() -> Outcome {
+async fn scripts_for_busybox_run(sandbox: Sandbox) -> Outcome {
     live_test::require_program("busybox");
-    let sandbox = Sandbox::new()?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     let setting = || std::fs::read_to_string("/proc/sys/vm/max_map_count");
     let before = setting()?;
@@ -210,8 +187,7 @@ async fn scripts_for_busybox_run() -> Outcome {
     if is_right { Ok(()) } else { Err(format!("the pod printed {printed:?}").into()) }
 }
 
-async fn sigterm_shuts_a_cluster_down_gracefully() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn sigterm_shuts_a_cluster_down_gracefully(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
     send(SIGTERM, supervisor(&cluster)?)?;
@@ -219,8 +195,7 @@ async fn sigterm_shuts_a_cluster_down_gracefully() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn the_end_of_the_launcher_ends_the_cluster() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn the_end_of_the_launcher_ends_the_cluster(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
     // As when the launcher exits: the pipes close, and nothing waits for the cluster.
@@ -228,8 +203,7 @@ async fn the_end_of_the_launcher_ends_the_cluster() -> Outcome {
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
-async fn a_launch_given_up_at_any_moment_leaves_nothing() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_launch_given_up_at_any_moment_leaves_nothing(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     for moment in [0, 2, 4, 8, 16, 32, 64, 128, 512].map(Duration::from_millis) {
         // This drops either the cluster's handle or, after a timeout, the unfinished launch.
@@ -239,8 +213,7 @@ async fn a_launch_given_up_at_any_moment_leaves_nothing() -> Outcome {
     Ok(())
 }
 
-async fn a_killed_server_is_cleaned_up_after() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_killed_server_is_cleaned_up_after(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
     send(SIGKILL, cluster.info().pid)?;
@@ -251,8 +224,7 @@ async fn a_killed_server_is_cleaned_up_after() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn the_death_of_a_program_ends_the_cluster() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn the_death_of_a_program_ends_the_cluster_with_its_name(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     kill_scheduler(&sandbox)?;
@@ -269,8 +241,7 @@ fn kill_scheduler(sandbox: &Sandbox) -> Outcome {
     send(SIGKILL, scheduler.ok_or("no scheduler runs")?)
 }
 
-async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     drop(launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?);
     kill_scheduler(&sandbox)?;
@@ -288,8 +259,7 @@ async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Out
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
-async fn a_program_that_does_not_start_is_quoted() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_program_that_does_not_start_is_quoted(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let mut config = sandbox.config("a");
     // The scheduler knows none of the API server's flags.
@@ -302,8 +272,7 @@ async fn a_program_that_does_not_start_is_quoted() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn a_server_without_supervisor_ends() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_server_without_supervisor_ends(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch_busy(&sandbox).await?;
     send(SIGKILL, supervisor(&cluster)?)?;
@@ -312,8 +281,7 @@ async fn a_server_without_supervisor_ends() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn clean_removes_what_a_killed_cluster_left() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn clean_removes_what_a_killed_cluster_left(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     kill_all(launch_busy(&sandbox).await?).await?;
     let listed = list(&sandbox.state_dir())?;
@@ -328,8 +296,7 @@ async fn clean_removes_what_a_killed_cluster_left() -> Outcome {
 }
 
 /// Frozen processes end with their cluster, however that ends.
-async fn nodes_that_stand_still_keep_nothing_alive() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn nodes_that_stand_still_keep_nothing_alive(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     for ending in ["gracefully", "killed server", "killed at once"] {
         let cluster = launch_busy(&sandbox).await?;
@@ -365,8 +332,7 @@ async fn kill_all(cluster: Handle) -> Outcome {
     }
 }
 
-async fn a_dead_cluster_makes_room_for_its_successor() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_dead_cluster_makes_room_for_its_successor(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     kill_all(launch_busy(&sandbox).await?).await?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
@@ -374,8 +340,7 @@ async fn a_dead_cluster_makes_room_for_its_successor() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_detached_cluster_outlives_its_launcher(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let cluster = launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?;
     let info = cluster.info().clone();
@@ -393,8 +358,7 @@ async fn a_detached_cluster_outlives_its_launcher() -> Outcome {
     eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await
 }
 
-async fn two_clusters_do_not_disturb_each_other() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn two_clusters_do_not_disturb_each_other(sandbox: Sandbox) -> Outcome {
     let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("b"), DEADLINE));
     let a = a?;
     let b = b?;
@@ -403,8 +367,7 @@ async fn two_clusters_do_not_disturb_each_other() -> Outcome {
     Ok(b.stop(DEADLINE).await?)
 }
 
-async fn one_of_two_racing_starts_wins() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn one_of_two_racing_starts_wins(sandbox: Sandbox) -> Outcome {
     let before = Host::look(&sandbox);
     let (a, b) = tokio::join!(launch(sandbox.config("a"), DEADLINE), launch(sandbox.config("a"), DEADLINE));
     let (winner, loser) = match (a, b) {
@@ -420,8 +383,7 @@ async fn one_of_two_racing_starts_wins() -> Outcome {
     Host::look(&sandbox).same_as(&before)
 }
 
-async fn a_running_cluster_is_not_cleaned() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_running_cluster_is_not_cleaned(sandbox: Sandbox) -> Outcome {
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     if clean(&sandbox.state_dir(), "a") != Err(Error::Running { id: "a".into() }) {
         return Err("a running cluster could be cleaned".into());
@@ -447,21 +409,18 @@ async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool)
     }
 }
 
-async fn a_full_disk_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_full_disk_is_refused(sandbox: Sandbox) -> Outcome {
     let disk = sandbox.small_disk()?;
     let config = Config { state_dir: disk.path().to_owned(), ..sandbox.config("a") };
     refused(&sandbox, config, |error| matches!(error, Error::DiskFull { free_mib, .. } if *free_mib < 10)).await
 }
 
-async fn an_unusable_state_directory_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn an_unusable_state_directory_is_refused(sandbox: Sandbox) -> Outcome {
     let config = Config { state_dir: "/proc/gauntlet".into(), ..sandbox.config("a") };
     refused(&sandbox, config, |error| matches!(error, Error::StateDir { .. })).await
 }
 
-async fn a_wrong_configuration_is_refused() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn a_wrong_configuration_is_refused(sandbox: Sandbox) -> Outcome {
     match launch(sandbox.config("not/an/id"), DEADLINE).await {
         Err(Error::InvalidConfig { what }) if what.contains("not/an/id") => Ok(()),
         Err(other) => Err(format!("refused with {other}").into()),
@@ -469,7 +428,7 @@ async fn a_wrong_configuration_is_refused() -> Outcome {
     }
 }
 
-async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
+async fn the_control_plane_has_more_cpu_weight_than_pods(sandbox: Sandbox) -> Outcome {
     let first = "/sys/fs/cgroup/cpu";
     let unified = "/sys/fs/cgroup";
     let read = |path: String| std::fs::read_to_string(path).unwrap_or_default();
@@ -477,7 +436,6 @@ async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
     live_test::require(is_unified || !read(format!("{first}/cpu.shares")).is_empty(), "needs the cpu controller");
     let (mount, file, expected) =
         if is_unified { (unified, "cpu.weight", "800") } else { (first, "cpu.shares", "8192") };
-    let sandbox = Sandbox::new()?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
     let [members, weight] = ["cgroup.procs", file].map(|file| read(format!("{mount}/gauntlet/supervisors/{file}")));
     let is_member = members.lines().any(|pid| pid == cluster.info().pid.to_string());
@@ -488,8 +446,7 @@ async fn the_control_plane_has_more_cpu_weight_than_pods() -> Outcome {
     Err(format!("the group has the weight {weight:?} and the processes {members:?}").into())
 }
 
-async fn root_in_a_pod_is_unprivileged_on_the_host() -> Outcome {
-    let sandbox = Sandbox::new()?;
+async fn root_in_a_pod_is_unprivileged_on_the_host(sandbox: Sandbox) -> Outcome {
     for (host_access, expected) in [(false, "0 2147483648 2147483647"), (true, "0 0 4294967295")] {
         let cluster = launch(Config { host_access, ..sandbox.config("a") }, DEADLINE).await?;
         let map = pods::finish(cluster.kubeconfig(), "cat /proc/self/uid_map").await?;
@@ -505,9 +462,8 @@ async fn root_in_a_pod_is_unprivileged_on_the_host() -> Outcome {
 /// cluster.
 const AS_USER: &str = "as-ordinary-user";
 
-async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
+async fn an_ordinary_user_has_clusters_that_own_nothing(sandbox: Sandbox) -> Outcome {
     live_test::require_program("newuidmap");
-    let sandbox = Sandbox::new()?;
     // Fetch the programs into root's cache, which the user reads.
     support::kubernetes::programs();
     let user = OrdinaryUser::with_home(&sandbox.state_dir())?;

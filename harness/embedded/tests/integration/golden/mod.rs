@@ -16,19 +16,17 @@ mod socket;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use gauntlet_embedded::{Config, Handle, launch};
 use live_test::{Failed, Test};
 use tokio::runtime::Runtime;
 use tokio::sync::Mutex;
 
-use crate::support::kubernetes;
+use crate::support::{DEADLINE, kubernetes};
 use client::Client;
 use known::{Known, verdict};
 
 const NODES: u8 = 4;
-const DEADLINE: Duration = Duration::from_secs(60);
 
 /// The cluster that all replays share. It is launched when the first replay needs it.
 pub struct SharedCluster {

@@ -5,19 +5,13 @@ use embedded_apimachinery::resource::PODS;
 use embedded_node::runtime::MountKind;
 use serde_json::{Value, json};
 
-use super::fakes::{TestNode, container_status_field, phase};
+use super::fakes::{TestNode, container_status_field, node_test, phase};
 
 fn container(name: &str, command: &[&str]) -> Value {
     json!({"name": name, "image": "busybox:1", "command": command})
 }
 
-fn calls(node: &TestNode, verb: &str) -> Vec<String> {
-    node.runtime.asked().into_iter().filter(|asked| asked.starts_with(verb)).collect()
-}
-
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_gets_its_signal_without_waiting_for_the_hook_of_another() {
-    let node = TestNode::start();
+async fn a_container_gets_its_signal_without_waiting_for_the_hook_of_another(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["containers"][0]["lifecycle"] = json!({"preStop": {"sleep": {"seconds": 1}}});
         spec["containers"].as_array_mut().unwrap().push(container("proxy", &["run"]));
@@ -30,12 +24,10 @@ async fn a_container_gets_its_signal_without_waiting_for_the_hook_of_another() {
     node.delete(30);
     node.gone().await;
     let order = ["proxy", "c", "second", "first"].map(|name| format!("signal 15 {name}-0"));
-    assert_eq!(calls(&node, "signal"), order);
+    assert_eq!(node.calls("signal"), order);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_is_neither_probed_nor_ready_during_its_post_start_hook() {
-    let node = TestNode::start();
+async fn a_container_is_neither_probed_nor_ready_during_its_post_start_hook(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["containers"][0]["lifecycle"] = json!({"postStart": {"exec": {"command": ["hang"]}}});
         spec["containers"][0]["readinessProbe"] = json!({"exec": {"command": ["exit", "0"]}});
@@ -44,12 +36,10 @@ async fn a_container_is_neither_probed_nor_ready_during_its_post_start_hook() {
     assert_eq!((phase(&pod), object::pod_is_ready(&pod)), ("Pending", false));
     node.delete(5);
     node.gone().await;
-    assert_eq!(calls(&node, "exec"), ["exec c-0 hang"]);
+    assert_eq!(node.calls("exec"), ["exec c-0 hang"]);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_rule_restarts_all_containers_from_the_first_init_container() {
-    let node = TestNode::start();
+async fn a_rule_restarts_all_containers_from_the_first_init_container(node: TestNode) {
     node.create(&["run"], |spec| {
         let rule = json!({"action": "RestartAllContainers", "exitCodes": {"operator": "In", "values": [88]}});
         let mut watchdog = container("watchdog", &["exit", "88"]);
@@ -60,12 +50,10 @@ async fn a_rule_restarts_all_containers_from_the_first_init_container() {
     });
     node.pod(|pod| object::int_at(pod, "/status/containerStatuses/0/restartCount") >= Some(1)).await;
     let starts = ["init-0", "c-0", "watchdog-0", "init-1", "c-1"].map(|run| format!("start {run}"));
-    assert_eq!(calls(&node, "start")[..5], starts);
+    assert_eq!(node.calls("start")[..5], starts);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_downward_api_volume_follows_the_pods_labels() {
-    let node = TestNode::start();
+async fn a_downward_api_volume_follows_the_pods_labels(node: TestNode) {
     node.create(&["run"], |spec| {
         let labels = json!({"path": "labels", "fieldRef": {"fieldPath": "metadata.labels"}});
         spec["volumes"] = json!([{"name": "pod", "downwardAPI": {"items": [labels]}}]);
@@ -83,9 +71,7 @@ async fn a_downward_api_volume_follows_the_pods_labels() {
     assert_eq!(std::fs::read_to_string(source.join("labels")).unwrap(), "role=\"primary\"");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_sub_path_expression_may_not_be_absolute() {
-    let node = TestNode::start();
+async fn a_sub_path_expression_may_not_be_absolute(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["volumes"] = json!([{"name": "work", "emptyDir": {}}]);
         spec["containers"][0]["env"] = json!([{"name": "PLACE", "value": "/tmp"}]);
@@ -95,11 +81,8 @@ async fn a_sub_path_expression_may_not_be_absolute() {
     assert!(node.runtime.asked().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_status_never_shows_a_new_generation_with_the_old_resources_as_final() {
-    let node = TestNode::start();
-    node.create(&["run"], |spec| spec["containers"][0]["resources"] = json!({"requests": {"cpu": "1"}}));
-    node.pod(object::pod_is_ready).await;
+async fn a_status_never_shows_a_new_generation_with_the_old_resources_as_final(node: TestNode) {
+    node.run(&["run"], |spec| spec["containers"][0]["resources"] = json!({"requests": {"cpu": "1"}})).await;
     node.store.edit(&PODS, "ns", "p", |pod| {
         pod["metadata"]["generation"] = 2.into();
         pod["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "2".into();
@@ -109,16 +92,16 @@ async fn a_status_never_shows_a_new_generation_with_the_old_resources_as_final()
     };
     let pod = node.pod(is_done).await;
     assert_eq!(container_status_field(&pod, "/resources/requests/cpu"), "2");
-    assert_eq!(calls(&node, "start"), ["start c-0"]);
+    assert_eq!(node.calls("start"), ["start c-0"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        a_container_gets_its_signal_without_waiting_for_the_hook_of_another,
-        a_container_is_neither_probed_nor_ready_during_its_post_start_hook,
-        a_rule_restarts_all_containers_from_the_first_init_container,
-        a_downward_api_volume_follows_the_pods_labels,
-        a_sub_path_expression_may_not_be_absolute,
-        a_status_never_shows_a_new_generation_with_the_old_resources_as_final,
+    vec![
+        node_test(a_container_gets_its_signal_without_waiting_for_the_hook_of_another),
+        node_test(a_container_is_neither_probed_nor_ready_during_its_post_start_hook),
+        node_test(a_rule_restarts_all_containers_from_the_first_init_container),
+        node_test(a_downward_api_volume_follows_the_pods_labels),
+        node_test(a_sub_path_expression_may_not_be_absolute),
+        node_test(a_status_never_shows_a_new_generation_with_the_old_resources_as_final),
     ]
 }

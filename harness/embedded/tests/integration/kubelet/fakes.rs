@@ -26,6 +26,8 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
+use crate::support::named_after;
+
 pub const NODE: &str = "node-1";
 /// A second node, with only the pods that a test puts there.
 pub const OTHER_NODE: &str = "node-2";
@@ -175,6 +177,16 @@ impl PodNetwork for FakeNetwork {
     }
 }
 
+/// A test of a new [`TestNode`].
+pub fn node_test(body: impl AsyncFnOnce(TestNode) + Send + 'static) -> live_test::Test {
+    named_after(body, with_node)
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn with_node(body: impl AsyncFnOnce(TestNode)) {
+    body(TestNode::start()).await;
+}
+
 /// A node that gets its pods from an in-memory store instead of an API server.
 pub struct TestNode {
     pub store: Arc<Store>,
@@ -231,6 +243,17 @@ impl TestNode {
         change(&mut spec);
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": spec});
         self.store.add(&PODS, "ns", pod);
+    }
+
+    /// [Creates](Self::create) the pod, and waits until it is ready.
+    pub async fn run(&self, words: &[&str], change: impl FnOnce(&mut Value)) -> Object {
+        self.create(words, change);
+        self.pod(object::pod_is_ready).await
+    }
+
+    /// The calls of the runtime that begin with `verb`, in order.
+    pub fn calls(&self, verb: &str) -> Vec<String> {
+        self.runtime.asked().into_iter().filter(|asked| asked.starts_with(verb)).collect()
     }
 
     /// Marks the pod for graceful deletion, by setting the fields that the API server would set.

@@ -12,17 +12,14 @@ use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PER
 use embedded_node::runtime::session::ExecOptions;
 use serde_json::json;
 
-use fakes::{NODE_ADDRESS, POD_ADDRESS, TestNode, container_status_field, phase};
+use fakes::{NODE_ADDRESS, POD_ADDRESS, TestNode, container_status_field, node_test, phase};
 
 fn address(octets: [u8; 4]) -> String {
     std::net::IpAddr::from(octets).to_string()
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_runs_on_its_own_address_and_says_so() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    let pod = node.pod(object::pod_is_ready).await;
+async fn a_pod_runs_on_its_own_address_and_says_so(node: TestNode) {
+    let pod = node.run(&["run"], |_| {}).await;
     assert_eq!(phase(&pod), "Running");
     assert_eq!(object::str_at(&pod, "/status/podIP"), address(POD_ADDRESS));
     assert_eq!(object::str_at(&pod, "/status/hostIP"), address(NODE_ADDRESS));
@@ -31,20 +28,15 @@ async fn a_pod_runs_on_its_own_address_and_says_so() {
     assert_eq!(reasons, ["Created", "Pulled", "Started"]);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn pods_on_the_hosts_network_have_their_nodes_address_and_name() {
-    let node = TestNode::start();
-    node.create(&["run"], |spec| spec["hostNetwork"] = true.into());
-    let pod = node.pod(object::pod_is_ready).await;
+async fn pods_on_the_hosts_network_have_their_nodes_address_and_name(node: TestNode) {
+    let pod = node.run(&["run"], |spec| spec["hostNetwork"] = true.into()).await;
     assert_eq!(object::str_at(&pod, "/status/podIP"), address(NODE_ADDRESS));
     let config = &node.runtime.configs()[0];
     assert_eq!((config.netns.to_str(), config.hostname.as_str()), (Some("/netns/node-1"), fakes::NODE));
     assert!(node.network.attached.lock().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_is_restarted_at_once_and_then_backs_off() {
-    let node = TestNode::start();
+async fn a_container_is_restarted_at_once_and_then_backs_off(node: TestNode) {
     node.create(&["exit", "1"], |_| {});
     let pod = node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "CrashLoopBackOff").await;
     let uid = object::uid(&pod);
@@ -57,9 +49,7 @@ async fn a_container_is_restarted_at_once_and_then_backs_off() {
     assert_eq!(phase(&pod), "Running");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_program_that_cannot_be_started_is_a_run_that_failed() {
-    let node = TestNode::start();
+async fn a_program_that_cannot_be_started_is_a_run_that_failed(node: TestNode) {
     node.create(&["refuse"], |spec| spec["restartPolicy"] = "Never".into());
     let pod = node.pod(|pod| phase(pod) == "Failed").await;
     assert_eq!(container_status_field(&pod, "/state/terminated/reason"), "StartError");
@@ -68,22 +58,17 @@ async fn a_program_that_cannot_be_started_is_a_run_that_failed() {
     assert!(node.events().contains(&("Failed".into(), "Error: no such program".into())));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn init_containers_run_one_after_the_other_before_the_rest() {
-    let node = TestNode::start();
+async fn init_containers_run_one_after_the_other_before_the_rest(node: TestNode) {
     node.create(&["run"], |spec| {
         let init = |name: &str| json!({"name": name, "image": "busybox:1", "command": ["exit", "0"]});
         let sidecar = json!({"name": "side", "image": "busybox:1", "command": ["run"], "restartPolicy": "Always"});
         spec["initContainers"] = json!([init("one"), sidecar, init("two")]);
     });
     node.pod(object::pod_is_ready).await;
-    let starts: Vec<String> = node.runtime.asked().into_iter().filter(|asked| asked.starts_with("start")).collect();
-    assert_eq!(starts, ["start one-0", "start side-0", "start two-0", "start c-0"]);
+    assert_eq!(node.calls("start"), ["start one-0", "start side-0", "start two-0", "start c-0"]);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn container_ignoring_sigterm_is_killed_after_the_grace_period() {
-    let node = TestNode::start();
+async fn container_ignoring_sigterm_is_killed_after_the_grace_period(node: TestNode) {
     node.create(&["stubborn"], |spec| {
         spec["containers"][0]["lifecycle"] = json!({"preStop": {"exec": {"command": ["exit", "0"]}}});
     });
@@ -96,11 +81,8 @@ async fn container_ignoring_sigterm_is_killed_after_the_grace_period() {
     assert!(node.network.attached.lock().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn forced_deletion_skips_the_grace_period() {
-    let node = TestNode::start();
-    node.create(&["stubborn"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn forced_deletion_skips_the_grace_period(node: TestNode) {
+    node.run(&["stubborn"], |_| {}).await;
     node.force_delete();
     node.agent.stop().await;
     assert!(node.runtime.asked().contains(&"signal 9 c-0".to_owned()));
@@ -108,9 +90,7 @@ async fn forced_deletion_skips_the_grace_period() {
     assert_eq!(node.directory.path().read_dir().unwrap().count(), 0, "files of the pod are left");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_hook_that_hangs_does_not_keep_a_pod_from_ending() {
-    let node = TestNode::start();
+async fn a_hook_that_hangs_does_not_keep_a_pod_from_ending(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["containers"][0]["lifecycle"] = json!({"postStart": {"exec": {"command": ["hang"]}}});
     });
@@ -120,9 +100,7 @@ async fn a_hook_that_hangs_does_not_keep_a_pod_from_ending() {
     assert!(node.runtime.asked().contains(&"signal 15 c-0".to_owned()));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_dead_container_is_stopped_as_any_other_and_started_again() {
-    let node = TestNode::start();
+async fn a_dead_container_is_stopped_as_any_other_and_started_again(node: TestNode) {
     node.create(&["run"], |spec| {
         let probe = json!({"exec": {"command": ["exit", "1"]}, "failureThreshold": 1, "periodSeconds": 1});
         spec["containers"][0]["livenessProbe"] = probe;
@@ -137,9 +115,7 @@ async fn a_dead_container_is_stopped_as_any_other_and_started_again() {
     assert!(node.events().contains(&("Killing".into(), "Container c failed liveness probe, will be restarted".into())));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
-    let node = TestNode::start();
+async fn a_container_whose_readiness_probe_fails_again_is_not_ready(node: TestNode) {
     volumes::pvc(&node, "ReadWriteOnce");
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let socket = json!({"host": "127.0.0.1", "port": server.local_addr().unwrap().port()});
@@ -157,17 +133,14 @@ async fn a_container_whose_readiness_probe_fails_again_is_not_ready() {
     assert_eq!(node.runtime.asked(), ["start c-0"], "the container was restarted");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn crashed_containers_stay_down_until_they_are_released() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn crashed_containers_stay_down_until_they_are_released(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.crash("ns", "p", "c").await.unwrap();
     let pod = node.pod(|pod| container_status_field(pod, "/state/terminated/reason") == "Error").await;
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/state/terminated/exitCode"), Some(137));
     // Any change makes the kubelet look at the pod again: it must leave the container alone.
     node.agent.crash("ns", "p", "c").await.unwrap();
-    assert_eq!(node.runtime.asked().iter().filter(|asked| asked.starts_with("start")).count(), 1);
+    assert_eq!(node.calls("start").len(), 1);
     node.agent.release("ns", "p", "c").await;
     node.pod(object::pod_is_ready).await;
     let down_for = std::time::Duration::from_secs(60);
@@ -195,9 +168,7 @@ async fn attaching_to_an_exited_container_fails() {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_waits_for_what_its_environment_needs() {
-    let node = TestNode::start();
+async fn a_container_waits_for_what_its_environment_needs(node: TestNode) {
     node.create(&["run"], |spec| {
         let from = json!({"configMapKeyRef": {"name": "conf", "key": "a"}});
         spec["containers"][0]["env"] = json!([{"name": "A", "valueFrom": from}]);
@@ -211,9 +182,7 @@ async fn a_container_waits_for_what_its_environment_needs() {
     assert!(node.runtime.configs()[0].env.contains(&("A".into(), "1".into())));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_waits_without_complaint_until_its_pvc_is_bound() {
-    let node = TestNode::start();
+async fn a_pod_waits_without_complaint_until_its_pvc_is_bound(node: TestNode) {
     let pvc = json!({"metadata": {"name": "data"}, "spec": {}, "status": {"phase": "Pending"}});
     node.store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
     node.create(&["run"], volumes::mount_pvc);
@@ -232,9 +201,7 @@ async fn a_pod_waits_without_complaint_until_its_pvc_is_bound() {
     assert!(node.events().iter().all(|(reason, _)| reason != "FailedMount"));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn images_that_are_not_here_fail_as_pulls_fail() {
-    let node = TestNode::start();
+async fn images_that_are_not_here_fail_as_pulls_fail(node: TestNode) {
     node.create(&["run"], |spec| spec["containers"][0]["image"] = "example.invalid/none:1".into());
     let pod = node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
     assert!(container_status_field(&pod, "/state/waiting/message").starts_with("Back-off pulling image"));
@@ -242,9 +209,7 @@ async fn images_that_are_not_here_fail_as_pulls_fail() {
     assert!(node.runtime.asked().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes() {
-    let node = TestNode::start();
+async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes(node: TestNode) {
     node.create(&["run"], |spec| spec["containers"][0]["image"] = "example.invalid/none:1".into());
     node.pod(|pod| container_status_field(pod, "/state/waiting/reason") == "ImagePullBackOff").await;
     for change in 0..5 {
@@ -259,23 +224,23 @@ async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    let own = live_test::tests![
-        a_pod_runs_on_its_own_address_and_says_so,
-        pods_on_the_hosts_network_have_their_nodes_address_and_name,
-        a_container_is_restarted_at_once_and_then_backs_off,
-        a_program_that_cannot_be_started_is_a_run_that_failed,
-        init_containers_run_one_after_the_other_before_the_rest,
-        container_ignoring_sigterm_is_killed_after_the_grace_period,
-        forced_deletion_skips_the_grace_period,
-        a_hook_that_hangs_does_not_keep_a_pod_from_ending,
-        a_dead_container_is_stopped_as_any_other_and_started_again,
-        a_container_whose_readiness_probe_fails_again_is_not_ready,
-        crashed_containers_stay_down_until_they_are_released,
-        attaching_to_an_exited_container_fails,
-        a_container_waits_for_what_its_environment_needs,
-        a_pod_waits_without_complaint_until_its_pvc_is_bound,
-        images_that_are_not_here_fail_as_pulls_fail,
-        a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes,
+    let own = vec![
+        node_test(a_pod_runs_on_its_own_address_and_says_so),
+        node_test(pods_on_the_hosts_network_have_their_nodes_address_and_name),
+        node_test(a_container_is_restarted_at_once_and_then_backs_off),
+        node_test(a_program_that_cannot_be_started_is_a_run_that_failed),
+        node_test(init_containers_run_one_after_the_other_before_the_rest),
+        node_test(container_ignoring_sigterm_is_killed_after_the_grace_period),
+        node_test(forced_deletion_skips_the_grace_period),
+        node_test(a_hook_that_hangs_does_not_keep_a_pod_from_ending),
+        node_test(a_dead_container_is_stopped_as_any_other_and_started_again),
+        node_test(a_container_whose_readiness_probe_fails_again_is_not_ready),
+        node_test(crashed_containers_stay_down_until_they_are_released),
+        node_test(a_container_waits_for_what_its_environment_needs),
+        node_test(a_pod_waits_without_complaint_until_its_pvc_is_bound),
+        node_test(images_that_are_not_here_fail_as_pulls_fail),
+        node_test(a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes),
     ];
-    live_test::concat([own, containers::tests(), nodes::tests(), volumes::tests()])
+    let others = live_test::tests![attaching_to_an_exited_container_fails];
+    live_test::concat([own, others, containers::tests(), nodes::tests(), volumes::tests()])
 }

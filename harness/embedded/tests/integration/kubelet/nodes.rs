@@ -4,7 +4,7 @@ use embedded_apimachinery::object;
 use embedded_apimachinery::resource::PODS;
 use serde_json::{Value, json};
 
-use super::fakes::{NODE, TestNode, container_status_field, phase};
+use super::fakes::{NODE, TestNode, container_status_field, node_test, phase};
 
 fn restarts(pod: &Value) -> Option<i64> {
     object::int_at(pod, "/status/containerStatuses/0/restartCount")
@@ -21,11 +21,8 @@ fn mark_unready(node: &TestNode) {
     });
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn stopping_a_node_kills_containers_without_a_status_update() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    let before = node.pod(object::pod_is_ready).await;
+async fn stopping_a_node_kills_containers_without_a_status_update(node: TestNode) {
+    let before = node.run(&["run"], |_| {}).await;
     node.agent.stop_node(NODE).await.unwrap();
     assert_eq!(node.runtime.asked(), ["start c-0", "signal 9 c-0", "remove c-0"]);
     assert_eq!(*node.pod(|_| true).await, *before, "the pod's status was updated");
@@ -39,9 +36,7 @@ async fn stopping_a_node_kills_containers_without_a_status_update() {
     assert!(object::is_deleting(node.pod(|_| true).await.as_ref()), "a pod was removed although its kubelet is down");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn pods_of_a_node_that_comes_back_are_started_anew() {
-    let node = TestNode::start();
+async fn pods_of_a_node_that_comes_back_are_started_anew(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["initContainers"] = json!([{"name": "i", "image": "busybox:1", "command": ["exit", "0"]}]);
         spec["volumes"] = json!([{"name": "data", "emptyDir": {}}, {"name": "conf", "downwardAPI": {"items": []}}]);
@@ -58,28 +53,21 @@ async fn pods_of_a_node_that_comes_back_are_started_anew() {
     assert_eq!(object::int_at(&pod, "/status/containerStatuses/0/lastState/terminated/exitCode"), Some(255));
     assert_eq!(object::int_at(&pod, "/status/initContainerStatuses/0/restartCount"), Some(1));
     assert!(volumes.join("data/kept").exists() && volumes.join("conf").exists());
-    let starts: Vec<String> = node.runtime.asked().into_iter().filter(|asked| asked.starts_with("start")).collect();
-    assert_eq!(starts, ["start i-0", "start c-0", "start i-1", "start c-1"]);
+    assert_eq!(node.calls("start"), ["start i-0", "start c-0", "start i-1", "start c-1"]);
     assert_eq!(node.network.attached.lock().len(), 1, "the old network is still there");
     assert_eq!(node.times("SandboxChanged"), 1);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_that_never_restarts_has_failed_when_its_node_comes_back() {
-    let node = TestNode::start();
-    node.create(&["run"], |spec| spec["restartPolicy"] = "Never".into());
-    node.pod(object::pod_is_ready).await;
+async fn a_pod_that_never_restarts_has_failed_when_its_node_comes_back(node: TestNode) {
+    node.run(&["run"], |spec| spec["restartPolicy"] = "Never".into()).await;
     node.agent.stop_node(NODE).await.unwrap();
     node.agent.return_node(NODE).await.unwrap();
     let pod = node.pod(|pod| phase(pod) == "Failed").await;
     assert_eq!(container_status_field(&pod, "/state/terminated/reason"), "Unknown");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn pods_deleted_while_a_node_was_off_go_when_it_comes_back() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn pods_deleted_while_a_node_was_off_go_when_it_comes_back(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.stop_node(NODE).await.unwrap();
     node.delete(30);
     node.agent.return_node(NODE).await.unwrap();
@@ -88,11 +76,8 @@ async fn pods_deleted_while_a_node_was_off_go_when_it_comes_back() {
     assert_eq!(node.directory.path().read_dir().unwrap().count(), 0, "files of the pod are left");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn pods_forgotten_while_a_node_was_off_leave_nothing_there() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn pods_forgotten_while_a_node_was_off_leave_nothing_there(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.stop_node(NODE).await.unwrap();
     node.force_delete();
     node.gone().await;
@@ -101,11 +86,8 @@ async fn pods_forgotten_while_a_node_was_off_leave_nothing_there() {
     assert!(node.network.attached.lock().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn termination_resumes_after_power_loss() {
-    let node = TestNode::start();
-    node.create(&["stubborn"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn termination_resumes_after_power_loss(node: TestNode) {
+    node.run(&["stubborn"], |_| {}).await;
     node.delete(600);
     while !node.runtime.asked().contains(&"signal 15 c-0".to_owned()) {
         tokio::task::yield_now().await;
@@ -117,11 +99,8 @@ async fn termination_resumes_after_power_loss() {
     node.gone().await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn frozen_node_does_nothing_until_resumed() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    let before = node.pod(object::pod_is_ready).await;
+async fn frozen_node_does_nothing_until_resumed(node: TestNode) {
+    let before = node.run(&["run"], |_| {}).await;
     node.agent.freeze_node(NODE).await.unwrap();
     node.agent.freeze_node(NODE).await.unwrap();
     assert!(node.agent.crash("ns", "p", "c").await.unwrap_err().contains("is frozen"));
@@ -133,11 +112,8 @@ async fn frozen_node_does_nothing_until_resumed() {
     assert_eq!(node.runtime.asked(), ["start c-0", "freeze c-0", "freeze c-0", "thaw c-0"]);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn frozen_node_applies_changes_when_resumed() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn frozen_node_applies_changes_when_resumed(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.freeze_node(NODE).await.unwrap();
     node.force_delete();
     node.gone().await;
@@ -151,11 +127,8 @@ async fn frozen_node_applies_changes_when_resumed() {
     assert_eq!(asked[2], "thaw c-0", "those deleted by force go on, too");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_frozen_node_can_be_stopped() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn a_frozen_node_can_be_stopped(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.freeze_node(NODE).await.unwrap();
     node.agent.stop_node(NODE).await.unwrap();
     assert!(node.runtime.asked().contains(&"signal 9 c-0".to_owned()));
@@ -163,11 +136,8 @@ async fn a_frozen_node_can_be_stopped() {
     node.pod(|pod| object::pod_is_ready(pod) && restarts(pod) == Some(1)).await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn disconnected_node_keeps_running_and_catches_up() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    let before = node.pod(object::pod_is_ready).await;
+async fn disconnected_node_keeps_running_and_catches_up(node: TestNode) {
+    let before = node.run(&["run"], |_| {}).await;
     let events = node.events();
     node.agent.disconnect_node(NODE).await.unwrap();
     node.agent.disconnect_node(NODE).await.unwrap();
@@ -196,11 +166,8 @@ async fn disconnected_node_keeps_running_and_catches_up() {
     assert!(node.runtime.asked().contains(&"signal 15 c-1".to_owned()));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn reconnected_node_stops_replaced_pods_and_starts_new_ones() {
-    let node = TestNode::start();
-    node.create(&["run"], |_| {});
-    node.pod(object::pod_is_ready).await;
+async fn reconnected_node_stops_replaced_pods_and_starts_new_ones(node: TestNode) {
+    node.run(&["run"], |_| {}).await;
     node.agent.disconnect_node(NODE).await.unwrap();
     node.force_delete();
     node.gone().await;
@@ -215,17 +182,17 @@ async fn reconnected_node_stops_replaced_pods_and_starts_new_ones() {
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        stopping_a_node_kills_containers_without_a_status_update,
-        pods_of_a_node_that_comes_back_are_started_anew,
-        a_pod_that_never_restarts_has_failed_when_its_node_comes_back,
-        pods_deleted_while_a_node_was_off_go_when_it_comes_back,
-        pods_forgotten_while_a_node_was_off_leave_nothing_there,
-        termination_resumes_after_power_loss,
-        frozen_node_does_nothing_until_resumed,
-        frozen_node_applies_changes_when_resumed,
-        a_frozen_node_can_be_stopped,
-        disconnected_node_keeps_running_and_catches_up,
-        reconnected_node_stops_replaced_pods_and_starts_new_ones,
+    vec![
+        node_test(stopping_a_node_kills_containers_without_a_status_update),
+        node_test(pods_of_a_node_that_comes_back_are_started_anew),
+        node_test(a_pod_that_never_restarts_has_failed_when_its_node_comes_back),
+        node_test(pods_deleted_while_a_node_was_off_go_when_it_comes_back),
+        node_test(pods_forgotten_while_a_node_was_off_leave_nothing_there),
+        node_test(termination_resumes_after_power_loss),
+        node_test(frozen_node_does_nothing_until_resumed),
+        node_test(frozen_node_applies_changes_when_resumed),
+        node_test(a_frozen_node_can_be_stopped),
+        node_test(disconnected_node_keeps_running_and_catches_up),
+        node_test(reconnected_node_stops_replaced_pods_and_starts_new_ones),
     ]
 }

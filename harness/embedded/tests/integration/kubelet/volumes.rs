@@ -10,11 +10,9 @@ use embedded_apimachinery::resource::{
 use embedded_node::runtime::MountKind;
 use serde_json::{Value, json};
 
-use super::fakes::{NODE, OTHER_NODE, TestNode, container_status_field, phase};
+use super::fakes::{NODE, OTHER_NODE, TestNode, container_status_field, node_test, phase};
 
-#[tokio::main(flavor = "current_thread")]
-async fn configuration_is_read_only_whatever_its_mount_says() {
-    let node = TestNode::start();
+async fn configuration_is_read_only_whatever_its_mount_says(node: TestNode) {
     node.store.add(&CONFIG_MAPS, "ns", json!({"metadata": {"name": "c"}, "data": {"a": "1"}}));
     node.store.add(&SECRETS, "ns", json!({"metadata": {"name": "s"}, "data": {"a": "MQ=="}}));
     let label = json!({"path": "name", "fieldRef": {"fieldPath": "metadata.name"}});
@@ -45,9 +43,7 @@ async fn configuration_is_read_only_whatever_its_mount_says() {
     assert_eq!(volumes.map(|(name, _)| read_only(name)), [true, true, true, true, false].map(Some));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn fs_group_leaves_host_path_volumes_as_they_are() {
-    let node = TestNode::start();
+async fn fs_group_leaves_host_path_volumes_as_they_are(node: TestNode) {
     let path = pvc(&node, "ReadWriteOnce");
     std::fs::write(path.join("file"), "").unwrap();
     std::fs::set_permissions(path.join("file"), std::fs::Permissions::from_mode(0o600)).unwrap();
@@ -87,9 +83,7 @@ fn create_like(node: &TestNode, pod: &Value, on: &str) {
     node.store.add(&PODS, "ns", second);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc() {
-    let node = TestNode::start();
+async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc(node: TestNode) {
     let path = node.provisioned.path().join("v");
     let volume = json!({"metadata": {"name": "pv"}, "spec": {"hostPath": {"path": path}}});
     node.store.add(&PERSISTENT_VOLUMES, "", volume);
@@ -112,12 +106,9 @@ async fn an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc() {
     assert_eq!(mount.kind, MountKind::Bind { source: path });
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_starts_once_its_volume_is_free() {
-    let node = TestNode::start();
+async fn a_pod_starts_once_its_volume_is_free(node: TestNode) {
     pvc(&node, "ReadWriteOncePod");
-    node.create(&["run"], mount_pvc);
-    let first = node.pod(object::pod_is_ready).await;
+    let first = node.run(&["run"], mount_pvc).await;
     create_like(&node, &first, NODE);
     let expected = "Multi-Attach error for volume \"pv\" Volume is already used by pod(s) p";
     assert_eq!(node.event("FailedAttachVolume").await, expected);
@@ -126,17 +117,14 @@ async fn a_pod_starts_once_its_volume_is_free() {
     node.pod_named("q", object::pod_is_ready).await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone() {
-    let node = TestNode::start();
+async fn a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone(node: TestNode) {
     pvc(&node, "ReadWriteOnce");
     let dead = |taint: &str| {
         json!({"metadata": {"name": NODE}, "spec": {"taints": [{"key": taint, "effect": "NoExecute"}]},
             "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})
     };
     node.store.add(&NODES, "", dead("node.kubernetes.io/unreachable"));
-    node.create(&["run"], mount_pvc);
-    let first = node.pod(object::pod_is_ready).await;
+    let first = node.run(&["run"], mount_pvc).await;
     node.agent.stop_node(NODE).await.unwrap();
     node.delete(0);
     create_like(&node, &first, OTHER_NODE);
@@ -168,9 +156,7 @@ async fn syncs_are_observed_for_containers_that_use_a_disk() {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready() {
-    let node = TestNode::start();
+async fn without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready(node: TestNode) {
     let volume = pvc(&node, "ReadWriteOnce");
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
@@ -189,9 +175,7 @@ async fn without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready(
     assert_eq!(left, ["made at the first start", ""]);
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_starting() {
-    let node = TestNode::start();
+async fn a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_starting(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["volumes"] = json!([{"name": "keys", "csi": {"driver": "secrets-store.csi.k8s.io"}}]);
     });
@@ -201,9 +185,7 @@ async fn a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_star
     assert!(node.runtime.asked().is_empty());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_that_fills_a_volume_beyond_its_limit_is_evicted() {
-    let node = TestNode::start();
+async fn a_pod_that_fills_a_volume_beyond_its_limit_is_evicted(node: TestNode) {
     node.create(&["run"], |spec| {
         spec["volumes"] = json!([{"name": "v", "emptyDir": {"sizeLimit": "64Ki"}}]);
     });
@@ -217,24 +199,22 @@ async fn a_pod_that_fills_a_volume_beyond_its_limit_is_evicted() {
     assert!(node.events().contains(&("Evicted".into(), message.into())));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts() {
-    let node = TestNode::start();
-    node.create(&["run"], |spec| spec["volumes"] = json!([{"name": "v", "configMap": {"name": "absent"}}]));
-    node.pod(object::pod_is_ready).await;
+async fn a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts(node: TestNode) {
+    node.run(&["run"], |spec| spec["volumes"] = json!([{"name": "v", "configMap": {"name": "absent"}}])).await;
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts,
-        configuration_is_read_only_whatever_its_mount_says,
-        fs_group_leaves_host_path_volumes_as_they_are,
-        an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc,
-        a_pod_starts_once_its_volume_is_free,
-        a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone,
-        syncs_are_observed_for_containers_that_use_a_disk,
-        without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready,
-        a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_starting,
-        a_pod_that_fills_a_volume_beyond_its_limit_is_evicted,
-    ]
+    let on_one_node = vec![
+        node_test(a_pod_starts_without_the_config_map_of_a_volume_that_nothing_mounts),
+        node_test(configuration_is_read_only_whatever_its_mount_says),
+        node_test(fs_group_leaves_host_path_volumes_as_they_are),
+        node_test(an_ephemeral_volume_is_mounted_once_the_pod_owns_its_pvc),
+        node_test(a_pod_starts_once_its_volume_is_free),
+        node_test(a_dead_node_keeps_its_volumes_until_it_is_declared_out_of_service_and_their_pods_are_gone),
+        node_test(without_power_a_node_loses_what_was_not_synced_since_its_pod_was_ready),
+        node_test(a_volume_of_a_csi_driver_that_is_not_registered_keeps_the_pod_from_starting),
+        node_test(a_pod_that_fills_a_volume_beyond_its_limit_is_evicted),
+    ];
+    let others = live_test::tests![syncs_are_observed_for_containers_that_use_a_disk];
+    live_test::concat([on_one_node, others])
 }

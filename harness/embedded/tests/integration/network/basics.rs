@@ -2,7 +2,6 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -17,7 +16,9 @@ use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster::{Cluster, node};
+use super::cluster::{Cluster, network_test, node};
+use super::probe::udp_socket;
+use crate::support::host::{mounts_below, network_state};
 
 pub const DEADLINE: Duration = Duration::from_secs(10);
 pub const WEB: Ipv4Addr = Ipv4Addr::new(10, 96, 0, 20);
@@ -62,40 +63,32 @@ pub async fn eventually(
     }
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn pods_reach_each_other_and_see_the_true_source() {
-    let cluster = Cluster::start().await;
+async fn pods_reach_each_other_and_see_the_true_source(cluster: &Cluster) {
     let client = cluster.attach("client", node(1)).await.unwrap();
     for (uid, on) in [("near", 1), ("far", 2)] {
         let pod = cluster.attach(uid, node(on)).await.unwrap();
         greet(&pod, "hello").await;
-        assert_eq!(ask(&cluster, "client", (pod.address, 53)).await, Ok(format!("hello {}", client.address)));
+        assert_eq!(ask(cluster, "client", (pod.address, 53)).await, Ok(format!("hello {}", client.address)));
         // A probe comes from the pod's own node.
         let mut probe = cluster.probe((pod.address, 53).into()).await.unwrap();
         let mut reply = String::new();
         probe.read_to_string(&mut reply).await.unwrap();
         assert_eq!(reply, format!("hello {}", node(on).address()));
     }
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn traffic_within_a_node_passes_the_forward_hook() {
-    let cluster = Cluster::start().await;
+async fn traffic_within_a_node_passes_the_forward_hook(cluster: &Cluster) {
     cluster.attach("client", node(1)).await.unwrap();
     let pod = cluster.attach("near", node(1)).await.unwrap();
     greet(&pod, "hello").await;
-    assert!(ask(&cluster, "client", (pod.address, 53)).await.is_ok());
+    assert!(ask(cluster, "client", (pod.address, 53)).await.is_ok());
     let block = "table ip t { chain c { type filter hook forward priority 0; tcp dport 53 reject with tcp reset; }; }";
     let blocked = cluster.network.namespace().run(move || Ok(Command::new("nft").arg(block).status())).await;
     assert!(blocked.unwrap().unwrap().success());
-    assert_eq!(ask(&cluster, "client", (pod.address, 53)).await, Err(std::io::ErrorKind::ConnectionRefused));
-    cluster.stop().await;
+    assert_eq!(ask(cluster, "client", (pod.address, 53)).await, Err(std::io::ErrorKind::ConnectionRefused));
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn services_lead_to_ready_endpoints_and_refuse_without() {
-    let cluster = Cluster::start().await;
+async fn services_lead_to_ready_endpoints_and_refuse_without(cluster: &Cluster) {
     let client = cluster.attach("client", node(1)).await.unwrap();
     let one = cluster.attach("one", node(1)).await.unwrap();
     let two = cluster.attach("two", node(2)).await.unwrap();
@@ -103,28 +96,27 @@ async fn services_lead_to_ready_endpoints_and_refuse_without() {
     greet(&two, "two").await;
     cluster.serve("web", WEB, &[one.address]);
     let web = SocketAddr::from((WEB, 80));
-    eventually(&cluster, web, |reply| *reply == Ok(format!("one {}", client.address))).await;
+    eventually(cluster, web, |reply| *reply == Ok(format!("one {}", client.address))).await;
     // The node port, at any node's address.
     let node_port = SocketAddr::from((node(2).address(), 30080));
-    assert_eq!(ask(&cluster, "client", node_port).await, Ok(format!("one {}", client.address)));
+    assert_eq!(ask(cluster, "client", node_port).await, Ok(format!("one {}", client.address)));
     // From the node itself.
     assert!(cluster.network.connect(web).await.is_ok());
     // A port that the Service does not have is refused.
-    assert_eq!(ask(&cluster, "client", (WEB, 81)).await, Err(std::io::ErrorKind::ConnectionRefused));
+    assert_eq!(ask(cluster, "client", (WEB, 81)).await, Err(std::io::ErrorKind::ConnectionRefused));
 
     cluster.set_endpoints("web", &[two.address]);
-    eventually(&cluster, web, |reply| *reply == Ok(format!("two {}", client.address))).await;
+    eventually(cluster, web, |reply| *reply == Ok(format!("two {}", client.address))).await;
 
     cluster.set_endpoints("web", &[one.address, two.address]);
-    eventually(&cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("one"))).await;
-    eventually(&cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("two"))).await;
+    eventually(cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("one"))).await;
+    eventually(cluster, web, |reply| reply.as_ref().is_ok_and(|reply| reply.starts_with("two"))).await;
 
     cluster.set_endpoints("web", &[]);
-    eventually(&cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
+    eventually(cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
     // A connection from the node is refused too, as when the API server calls a webhook.
     let from_node = tokio::time::timeout(Duration::from_secs(5), cluster.network.connect(web)).await;
     assert!(from_node.is_ok_and(|connected| connected.is_err()));
-    cluster.stop().await;
 }
 
 /// The Tokio runtime has one thread, so blocking that thread simulates a control plane that gets no CPU.
@@ -157,14 +149,11 @@ async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
     cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pod_reaches_itself_through_its_service() {
-    let cluster = Cluster::start().await;
+async fn a_pod_reaches_itself_through_its_service(cluster: &Cluster) {
     let pod = cluster.attach("client", node(2)).await.unwrap();
     greet(&pod, "me").await;
     cluster.serve("web", WEB, &[pod.address]);
-    eventually(&cluster, (WEB, 80).into(), |reply| *reply == Ok(format!("me {}", node(2).address()))).await;
-    cluster.stop().await;
+    eventually(cluster, (WEB, 80).into(), |reply| *reply == Ok(format!("me {}", node(2).address()))).await;
 }
 
 /// The response code and the answer count of an A query sent from a pod, over UDP.
@@ -175,8 +164,7 @@ async fn query(pod: &PodAttachment, server: Ipv4Addr, name: &str) -> (u8, u16) {
         packet.extend_from_slice(label.as_bytes());
     }
     packet.extend_from_slice(&[0, 0, 1, 0, 1]);
-    let namespace = NetNs::open(&pod.netns).unwrap();
-    let socket = namespace.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
+    let socket = udp_socket(pod, 0).await;
     socket.connect((server, 53)).await.unwrap();
     socket.send(&packet).await.unwrap();
     let mut answer = [0; 512];
@@ -184,9 +172,7 @@ async fn query(pod: &PodAttachment, server: Ipv4Addr, name: &str) -> (u8, u16) {
     (answer[3] & 0xf, u16::from_be_bytes([answer[6], answer[7]]))
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn dns_answers_pods_through_its_service() {
-    let cluster = Cluster::start().await;
+async fn dns_answers_pods_through_its_service(cluster: &Cluster) {
     let pod = cluster.attach("client", node(1)).await.unwrap();
     let web = cluster.attach("web", node(2)).await.unwrap();
     cluster.serve("dns", DNS_SERVICE, &[DNS_SERVER]);
@@ -204,7 +190,6 @@ async fn dns_answers_pods_through_its_service() {
     cluster.store.remove(&SERVICES, &ObjectKey::new("ns", "web"));
     assert!(cluster.store.get(&SERVICES, "ns", "web").is_none());
     assert_eq!(query(&pod, DNS_SERVICE, "web.ns.svc.cluster.local").await, (3, 0));
-    cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -224,31 +209,15 @@ async fn clusters_with_equal_addresses_do_not_meet() {
     b.stop().await;
 }
 
-/// The host state that a cluster must not change.
-fn host(directory: &Path) -> Vec<String> {
-    let run = |command: &[&str]| {
-        let output = Command::new(command[0]).args(&command[1..]).output().unwrap();
-        assert!(output.status.success(), "{command:?} failed: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).unwrap()
-    };
-    let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap();
-    let own = directory.to_str().unwrap();
-    vec![
-        run(&["ip", "-o", "address"]),
-        run(&["ip", "route", "show", "table", "all"]),
-        run(&["nft", "--stateless", "list", "ruleset"]),
-        std::fs::read_to_string("/proc/sys/net/ipv4/ip_forward").unwrap(),
-        mounts.lines().filter(|line| line.contains(own)).map(|line| format!("{line}\n")).collect(),
-    ]
-}
-
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
     live_test::require_root();
     live_test::require_program("nft");
     live_test::require_program("ip");
     let directory = tempfile::tempdir().unwrap();
-    let before = host(directory.path());
+    let mounts = || mounts_below(directory.path());
+    let network_before = network_state();
+    let mounts_before = mounts();
     let network = ClusterNetwork::create(directory.path()).await.unwrap();
     network.add_node("node-1", node(1)).await.unwrap();
     let shutdown = CancellationToken::new();
@@ -259,10 +228,8 @@ async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
         tokio::spawn(async move { network.run(store, Delays::default(), shutdown).await.unwrap() })
     };
     let pod = network.attach("pod", node(1)).await.unwrap();
-    let during = host(directory.path());
-    assert_eq!(before[..4], during[..4]);
-    let mounts = |host: &[String]| host[4].lines().count();
-    assert_eq!(mounts(&during), mounts(&before) + 1, "the cluster's namespace is mounted, and no pod's");
+    assert_eq!(network_state(), network_before);
+    assert_eq!(mounts().len(), mounts_before.len() + 1, "the cluster's namespace is mounted, and no pod's");
     let inode = || std::fs::metadata(&pod.netns).map(|file| file.ino()).ok();
     let attached = inode();
     network.detach("pod").await.unwrap();
@@ -274,41 +241,42 @@ async fn the_host_is_not_changed_and_a_sweep_leaves_nothing() {
     drop(network);
     let errors = embedded_network::sweep::sweep(directory.path());
     assert!(errors.is_empty(), "{errors:?}");
-    assert_eq!(before, host(directory.path()));
+    assert_eq!(network_state(), network_before);
+    assert_eq!(mounts(), mounts_before);
     assert!(!directory.path().exists());
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_next() {
-    let cluster = Cluster::start().await;
+async fn a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_next(cluster: &Cluster) {
     cluster.attach("client", node(1)).await.unwrap();
     let pod = cluster.attach("pod", node(1)).await.unwrap();
     // This server keeps the pod's namespace alive.
     greet(&pod, "hello").await;
-    assert!(ask(&cluster, "client", (pod.address, 53)).await.is_ok());
+    assert!(ask(cluster, "client", (pod.address, 53)).await.is_ok());
     cluster.network.detach("pod").await.unwrap();
     // Every client gets the ICMP error, however many connect within a second.
     let start = Instant::now();
     for _ in 0..30 {
-        let reply = ask(&cluster, "client", (pod.address, 53)).await;
+        let reply = ask(cluster, "client", (pod.address, 53)).await;
         assert_eq!(reply.unwrap_err(), std::io::ErrorKind::HostUnreachable);
     }
     assert!(start.elapsed() < DEADLINE, "{:?}", start.elapsed());
     let next = cluster.attach("next", node(1)).await.unwrap();
     assert_ne!(next.address, pod.address);
-    cluster.stop().await;
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        pods_reach_each_other_and_see_the_true_source,
-        traffic_within_a_node_passes_the_forward_hook,
-        services_lead_to_ready_endpoints_and_refuse_without,
+    let on_default_cluster = vec![
+        network_test(pods_reach_each_other_and_see_the_true_source),
+        network_test(traffic_within_a_node_passes_the_forward_hook),
+        network_test(services_lead_to_ready_endpoints_and_refuse_without),
+        network_test(a_pod_reaches_itself_through_its_service),
+        network_test(dns_answers_pods_through_its_service),
+        network_test(a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_next),
+    ];
+    let others = live_test::tests![
         an_update_of_service_rules_that_was_held_up_is_recorded_as_late,
-        a_pod_reaches_itself_through_its_service,
-        dns_answers_pods_through_its_service,
         clusters_with_equal_addresses_do_not_meet,
         the_host_is_not_changed_and_a_sweep_leaves_nothing,
-        a_detached_pod_is_out_of_reach_and_its_address_is_not_given_to_the_next,
-    ]
+    ];
+    live_test::concat([on_default_cluster, others])
 }

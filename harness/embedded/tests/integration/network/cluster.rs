@@ -10,6 +10,20 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
+use crate::support::named_after;
+
+/// A test of a new [`Cluster`], which must leave nothing behind when it is stopped.
+pub fn network_test(body: impl AsyncFnOnce(&Cluster) + Send + 'static) -> live_test::Test {
+    named_after(body, with_cluster)
+}
+
+#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
+async fn with_cluster(body: impl AsyncFnOnce(&Cluster)) {
+    let cluster = Cluster::start().await;
+    body(&cluster).await;
+    cluster.stop().await;
+}
+
 /// A cluster of two nodes with everything of the network running.
 pub struct Cluster {
     directory: tempfile::TempDir,

@@ -7,8 +7,8 @@ use embedded_apimachinery::resource::{NETWORK_POLICIES, PODS};
 use embedded_network::PodAttachment;
 use embedded_traffic::{Effect, Party, TrafficFault};
 
-use super::cluster::{Cluster, node};
-use super::probe::{Connection, ProbeResult, serve, tcp, udp};
+use super::cluster::{Cluster, network_test, node};
+use super::probe::{Connection, ProbeResult, serve, tcp, udp, udp_socket};
 
 const SOON: Duration = Duration::from_secs(10);
 const NEVER: Duration = Duration::from_millis(400);
@@ -32,10 +32,8 @@ async fn three(cluster: &Cluster) -> [PodAttachment; 3] {
     pods.try_into().unwrap()
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_partition_affects_only_the_named_parties_until_it_is_healed() {
-    let cluster = Cluster::start().await;
-    let [a, b, client] = three(&cluster).await;
+async fn a_partition_affects_only_the_named_parties_until_it_is_healed(cluster: &Cluster) {
+    let [a, b, client] = three(cluster).await;
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
     let mut established = Connection::open(&a, at(&b, 80)).await;
     assert!(established.works(SOON).await);
@@ -57,13 +55,10 @@ async fn a_partition_affects_only_the_named_parties_until_it_is_healed() {
     assert_eq!(tcp(&a, at(&b, 80), SOON).await, ProbeResult::Open);
     assert!(established.works(SOON).await, "the retransmission did not arrive");
     assert!(cluster.network.counters("one").await.is_err());
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
-    let cluster = Cluster::start().await;
-    let [a, b, client] = three(&cluster).await;
+async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it(cluster: &Cluster) {
+    let [a, b, client] = three(cluster).await;
     for pod in [&a, &b] {
         serve(pod, &[53], &[]).await;
     }
@@ -89,13 +84,10 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     until_open(&client).await;
     // The client retransmits its SYN within three seconds, so four seconds show whether it would reach `a` instead.
     assert!(tokio::time::timeout(Duration::from_secs(4), early).await.is_err(), "it went to another pod");
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_partition_may_be_one_way_and_of_some_ports_only() {
-    let cluster = Cluster::start().await;
-    let [a, b, _] = three(&cluster).await;
+async fn a_partition_may_be_one_way_and_of_some_ports_only(cluster: &Cluster) {
+    let [a, b, _] = three(cluster).await;
     let at = |pod: &PodAttachment, port: u16| SocketAddr::from((pod.address, port));
     let one_way = TrafficFault { both_ways: false, ports: vec![80], ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", one_way).await.unwrap();
@@ -112,13 +104,10 @@ async fn a_partition_may_be_one_way_and_of_some_ports_only() {
     let all = TrafficFault { both_ways: false, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", all).await.unwrap();
     assert_eq!(tcp(&b, at(&a, 81), NEVER).await, ProbeResult::Timeout);
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_are_partitioned_with_their_pods_and_only_then_with_probes() {
-    let cluster = Cluster::start().await;
-    let [a, b, client] = three(&cluster).await;
+async fn nodes_are_partitioned_with_their_pods_and_only_then_with_probes(cluster: &Cluster) {
+    let [a, b, client] = three(cluster).await;
     let at = |pod: &PodAttachment| SocketAddr::from((pod.address, 80));
     let nodes = partition(Party::node("node-1"), Party::node("node-2"));
     cluster.network.disturb("nodes", nodes).await.unwrap();
@@ -134,13 +123,10 @@ async fn nodes_are_partitioned_with_their_pods_and_only_then_with_probes() {
     assert!(cluster.probe(at(&b)).await.is_ok());
     cluster.network.disturb("all", partition(pod("b"), Party::node("node-2"))).await.unwrap();
     assert!(tokio::time::timeout(NEVER, cluster.probe(at(&b))).await.is_err(), "its node was named");
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_partition_follows_a_pod_that_comes_back_with_another_address() {
-    let cluster = Cluster::start().await;
-    let [_, b, client] = three(&cluster).await;
+async fn a_partition_follows_a_pod_that_comes_back_with_another_address(cluster: &Cluster) {
+    let [_, b, client] = three(cluster).await;
     cluster.network.disturb("f", partition(pod("a"), pod("b"))).await.unwrap();
     cluster.store.remove(&PODS, &embedded_apimachinery::ObjectKey::new("ns", "a"));
     cluster.network.detach("a").await.unwrap();
@@ -151,24 +137,19 @@ async fn a_partition_follows_a_pod_that_comes_back_with_another_address() {
     assert_eq!(tcp(&client, (again.address, 80).into(), SOON).await, ProbeResult::Open);
     let unknown = cluster.network.disturb("g", partition(pod("missing"), pod("b"))).await.unwrap_err();
     assert!(unknown.to_string().contains("ns/missing is not on the network"), "{unknown}");
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn loss_drops_its_share() {
-    let cluster = Cluster::start().await;
-    let [a, b, _] = three(&cluster).await;
+async fn loss_drops_its_share(cluster: &Cluster) {
+    let [a, b, _] = three(cluster).await;
     let loss = TrafficFault { effect: Effect::Loss { percent: 30 }, both_ways: false, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", loss).await.unwrap();
-    let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
-    let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
+    let socket = udp_socket(&a, 0).await;
     for _ in 0..2000 {
         socket.send_to(&[0; 1000], (b.address, 53)).await.unwrap();
     }
     let counters = cluster.network.counters("f").await.unwrap();
     let share = counters.dropped as f64 / counters.seen as f64;
     assert!(counters.seen >= 2000 && (0.2..0.4).contains(&share), "{counters:?}");
-    cluster.stop().await;
 }
 
 /// The echo latency of a connection: the shortest of three, since the machine may be busy.
@@ -182,11 +163,9 @@ async fn round_trip(connection: &mut Connection) -> Duration {
     shortest
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
+async fn a_delay_affects_only_the_named_parties_until_it_is_healed(cluster: &Cluster) {
     const LATE: Duration = Duration::from_millis(300);
-    let cluster = Cluster::start().await;
-    let [a, b, client] = three(&cluster).await;
+    let [a, b, client] = three(cluster).await;
     let mut named = Connection::open(&a, (b.address, 80).into()).await;
     let mut other = Connection::open(&client, (b.address, 80).into()).await;
     let effect = Effect::Delay { ms: 300 };
@@ -211,20 +190,16 @@ async fn a_delay_affects_only_the_named_parties_until_it_is_healed() {
     cluster.network.restore("late").await.unwrap();
     let healed = round_trip(&mut named).await;
     assert!(healed < LATE, "{healed:?}");
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn delayed_packets_are_filtered_like_others() {
-    let cluster = Cluster::start().await;
-    let [a, b, _] = three(&cluster).await;
+async fn delayed_packets_are_filtered_like_others(cluster: &Cluster) {
+    let [a, b, _] = three(cluster).await;
     let effect = Effect::Delay { ms: 50 };
     cluster.network.disturb("late", TrafficFault { effect, ..partition(pod("a"), pod("b")) }).await.unwrap();
     // A second fault must count each delayed packet only once.
     let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("counted", TrafficFault { both_ways: false, ports: vec![53], ..all }).await.unwrap();
-    let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
-    let socket = socket.bind_udp("0.0.0.0:0".parse().unwrap()).await.unwrap();
+    let socket = udp_socket(&a, 0).await;
     let mut answer = [0; 8];
     for _ in 0..10 {
         socket.send_to(b"x", (b.address, 53)).await.unwrap();
@@ -251,18 +226,17 @@ async fn delayed_packets_are_filtered_like_others() {
     while tcp(&a, (b.address, 80).into(), NEVER).await != ProbeResult::Timeout {}
     cluster.network.restore("late").await.unwrap();
     assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);
-    cluster.stop().await;
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        a_partition_affects_only_the_named_parties_until_it_is_healed,
-        a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it,
-        a_partition_may_be_one_way_and_of_some_ports_only,
-        nodes_are_partitioned_with_their_pods_and_only_then_with_probes,
-        a_partition_follows_a_pod_that_comes_back_with_another_address,
-        loss_drops_its_share,
-        a_delay_affects_only_the_named_parties_until_it_is_healed,
-        delayed_packets_are_filtered_like_others,
+    vec![
+        network_test(a_partition_affects_only_the_named_parties_until_it_is_healed),
+        network_test(a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it),
+        network_test(a_partition_may_be_one_way_and_of_some_ports_only),
+        network_test(nodes_are_partitioned_with_their_pods_and_only_then_with_probes),
+        network_test(a_partition_follows_a_pod_that_comes_back_with_another_address),
+        network_test(loss_drops_its_share),
+        network_test(a_delay_affects_only_the_named_parties_until_it_is_healed),
+        network_test(delayed_packets_are_filtered_like_others),
     ]
 }

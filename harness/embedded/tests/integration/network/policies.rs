@@ -13,7 +13,7 @@ use proptest::test_runner::TestRunner;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use super::cluster::{Cluster, node};
+use super::cluster::{Cluster, network_test, node};
 use super::probe::{Connection, ProbeResult, serve, tcp, udp};
 use super::support::{World, naive, random};
 
@@ -84,9 +84,7 @@ fn cells(world: &World, pods: &[PodAttachment]) -> Vec<Cell> {
     cells
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_match_a_naive_reading_of_random_policies() {
-    let cluster = Cluster::start().await;
+async fn connections_match_a_naive_reading_of_random_policies(cluster: &Cluster) {
     let mut runner = TestRunner::deterministic();
     let mut open = 0;
     let mut shut = 0;
@@ -126,12 +124,9 @@ async fn connections_match_a_naive_reading_of_random_policies() {
     }
     // Both outcomes must be covered.
     assert!(open > 100 && shut > 50, "{open} open, {shut} shut");
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pod_that_starts_is_never_briefly_open() {
-    let cluster = Cluster::start().await;
+async fn a_pod_that_starts_is_never_briefly_open(cluster: &Cluster) {
     let client = cluster.attach("client", node(1)).await.unwrap();
     cluster
         .restrict(policy("deny", json!({"podSelector": {"matchLabels": {"app": "db"}}, "policyTypes": ["Ingress"]})));
@@ -168,7 +163,6 @@ async fn a_pod_that_starts_is_never_briefly_open() {
     }
     cluster.lift("ns", "deny");
     assert_eq!(tcp(&client, (Ipv4Addr::new(10, 244, 2, 2), 80).into(), ALLOWED).await, ProbeResult::Open);
-    cluster.stop().await;
 }
 
 /// Sends datagrams until one is answered or, if `answered` is false, until one goes unanswered.
@@ -179,9 +173,7 @@ async fn until_answered(from: &PodAttachment, to: SocketAddr, answered: bool) {
     }
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn changes_of_policies_and_labels_take_effect() {
-    let cluster = Cluster::start().await;
+async fn changes_of_policies_and_labels_take_effect(cluster: &Cluster) {
     let client = cluster.attach("client", node(1)).await.unwrap();
     let server = cluster.attach("server", node(2)).await.unwrap();
     serve(&server, &[], &[53]).await;
@@ -202,12 +194,9 @@ async fn changes_of_policies_and_labels_take_effect() {
     cluster.lift("ns", "allow");
     cluster.lift("ns", "deny");
     until_answered(&client, to, true).await;
-    cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn a_policy_change_interrupts_established_connections() {
-    let cluster = Cluster::start().await;
+async fn a_policy_change_interrupts_established_connections(cluster: &Cluster) {
     let client = cluster.attach("client", node(1)).await.unwrap();
     let server = cluster.attach("server", node(2)).await.unwrap();
     serve(&server, &[80], &[]).await;
@@ -224,7 +213,6 @@ async fn a_policy_change_interrupts_established_connections() {
     assert!(!established.works(DENIED).await);
     // The node still reaches both.
     assert!(cluster.probe((server.address, 80).into()).await.is_ok());
-    cluster.stop().await;
 }
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -251,9 +239,7 @@ async fn a_new_pod_is_refused_until_it_is_known_as_a_peer() {
     cluster.stop().await;
 }
 
-#[tokio::main(flavor = "multi_thread", worker_threads = 2)]
-async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
-    let cluster = Cluster::start().await;
+async fn policies_see_the_pods_behind_services_and_dns_as_a_pod(cluster: &Cluster) {
     cluster.make(
         &NAMESPACES,
         "",
@@ -295,16 +281,16 @@ async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     }
     let seen = own.join_all().await;
     assert!(seen.contains(&ProbeResult::Open) && seen.contains(&ProbeResult::Timeout), "{seen:?}");
-    cluster.stop().await;
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![
-        connections_match_a_naive_reading_of_random_policies,
-        a_pod_that_starts_is_never_briefly_open,
-        changes_of_policies_and_labels_take_effect,
-        a_policy_change_interrupts_established_connections,
-        policies_see_the_pods_behind_services_and_dns_as_a_pod,
-        a_new_pod_is_refused_until_it_is_known_as_a_peer,
-    ]
+    let on_default_cluster = vec![
+        network_test(connections_match_a_naive_reading_of_random_policies),
+        network_test(a_pod_that_starts_is_never_briefly_open),
+        network_test(changes_of_policies_and_labels_take_effect),
+        network_test(a_policy_change_interrupts_established_connections),
+        network_test(policies_see_the_pods_behind_services_and_dns_as_a_pod),
+    ];
+    let others = live_test::tests![a_new_pod_is_refused_until_it_is_known_as_a_peer];
+    live_test::concat([on_default_cluster, others])
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use embedded_network::PodAttachment;
 use embedded_network::netns::NetNs;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::UdpSocket;
 use tokio::time::timeout;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +42,10 @@ pub async fn serve(pod: &PodAttachment, tcp: &[u16], udp: &[u16]) {
     }
 }
 
+pub async fn udp_socket(pod: &PodAttachment, port: u16) -> UdpSocket {
+    NetNs::open(&pod.netns).unwrap().bind_udp((Ipv4Addr::UNSPECIFIED, port).into()).await.unwrap()
+}
+
 /// Opens a new TCP connection.
 pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> ProbeResult {
     let namespace = NetNs::open(&from.netns).unwrap();
@@ -56,8 +61,7 @@ pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Prob
 
 /// Sends a datagram and waits for the answer. Sends it again every 100 ms, since datagrams may be lost.
 pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> ProbeResult {
-    let namespace = NetNs::open(&from.netns).unwrap();
-    let socket = namespace.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();
+    let socket = udp_socket(from, 0).await;
     socket.connect(to).await.unwrap();
     let talk = async {
         loop {

@@ -7,18 +7,29 @@ pub mod reader;
 mod syncs;
 
 use std::path::Path;
-use std::time::Duration;
 
 use embedded_node::image::Catalogue;
 use embedded_node::runtime::session::{ExecOptions, ExecOutput, LogOptions};
 use embedded_node::runtime::{
     Capabilities, ContainerConfig, ContainerRuntime, Exit, Interaction, Limits, Mount, MountKind, Processes, Runc,
-    RuntimeError, User,
+    RuntimeError, Started, User,
 };
 use futures::StreamExt;
 use tokio::sync::watch;
 
-const DEADLINE: Duration = Duration::from_secs(60);
+use crate::support::{DEADLINE, named_after};
+
+/// A test of a new runtime, which gets the directory that the runtime keeps its files in.
+fn runc_test(body: impl AsyncFnOnce(&Runc, &Path) + Send + 'static) -> live_test::Test {
+    named_after(body, with_runtime)
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn with_runtime(body: impl AsyncFnOnce(&Runc, &Path)) {
+    let dir = tempfile::tempdir().unwrap();
+    let runtime = runtime(dir.path());
+    body(&runtime, dir.path()).await;
+}
 
 fn runtime(directory: &Path) -> Runc {
     live_test::require_root();
@@ -65,6 +76,14 @@ async fn ended(mut exit: watch::Receiver<Option<Exit>>) -> Exit {
     ended.expect("the container ends in time").unwrap().clone().unwrap()
 }
 
+/// Ends a container with a signal, and removes it.
+async fn stop(runtime: &Runc, id: &str, started: Started, signal: i32) -> Exit {
+    runtime.signal(id, signal).await.unwrap();
+    let exit = ended(started.exit).await;
+    runtime.remove(id).await.unwrap();
+    exit
+}
+
 /// Runs a container to completion; returns its exit status and output.
 async fn run(runtime: &Runc, config: &ContainerConfig) -> (Exit, String) {
     let started = runtime.start(config).await.unwrap();
@@ -79,13 +98,10 @@ async fn run(runtime: &Runc, config: &ContainerConfig) -> (Exit, String) {
     (exit, String::from_utf8(text).unwrap())
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn the_security_context_holds_inside() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn the_security_context_holds_inside(runtime: &Runc, dir: &Path) {
     let script = "id -u; id -G; hostname; grep -E 'CapBnd|NoNewPrivs' /proc/self/status | tr -d '\\t'; \
                   touch /x 2>/dev/null || echo read-only; cat /etc/shadow 2>/dev/null || echo hidden; exit 3";
-    let (exit, text) = run(&runtime, &container(dir.path(), "secure", script)).await;
+    let (exit, text) = run(runtime, &container(dir, "secure", script)).await;
     assert_eq!(exit.code, 3);
     assert_eq!(
         text.lines().collect::<Vec<_>>(),
@@ -93,45 +109,33 @@ async fn the_security_context_holds_inside() {
     );
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn the_default_profile_refuses_system_calls_and_lets_programs_work() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn the_default_profile_refuses_system_calls_and_lets_programs_work(runtime: &Runc, dir: &Path) {
     let script = "grep Seccomp: /proc/self/status | tr -d '\\t'; unshare --user true 2>/dev/null || echo refused; \
                   ls / >/dev/null && echo works";
     for (seccomp, expected) in [(true, "Seccomp:2\nrefused\nworks\n"), (false, "Seccomp:0\nworks\n")] {
-        let config = ContainerConfig { seccomp, ..container(dir.path(), &format!("seccomp-{seccomp}"), script) };
-        assert_eq!(run(&runtime, &config).await.1, expected);
+        let config = ContainerConfig { seccomp, ..container(dir, &format!("seccomp-{seccomp}"), script) };
+        assert_eq!(run(runtime, &config).await.1, expected);
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn signals_end_a_container_and_nothing_of_it_stays() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let config = container(dir.path(), "killed", "sleep 1000");
+async fn signals_end_a_container_and_nothing_of_it_stays(runtime: &Runc, dir: &Path) {
+    let config = container(dir, "killed", "sleep 1000");
     let started = runtime.start(&config).await.unwrap();
     runtime.signal("killed", nix::libc::SIGKILL).await.unwrap();
     let exit = ended(started.exit).await;
     assert_eq!((exit.code, exit.signal), (137, Some(nix::libc::SIGKILL)));
     runtime.signal("killed", nix::libc::SIGTERM).await.unwrap();
     runtime.remove("killed").await.unwrap();
-    assert!(!dir.path().join("runtime/bundles/killed").exists());
-    assert!(!dir.path().join("runtime/state/killed").exists());
+    assert!(!dir.join("runtime/bundles/killed").exists());
+    assert!(!dir.join("runtime/state/killed").exists());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn volumes_and_memory_file_systems_are_mounted_as_asked() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let source = dir.path().join("volume");
+async fn volumes_and_memory_file_systems_are_mounted_as_asked(runtime: &Runc, dir: &Path) {
+    let source = dir.join("volume");
     std::fs::create_dir(&source).unwrap();
     std::fs::write(source.join("file"), "content\n").unwrap();
-    let mut config = container(
-        dir.path(),
-        "mounts",
-        "cat /data/file; touch /data/new 2>/dev/null || echo no; touch /mem/x && echo yes",
-    );
+    let mut config =
+        container(dir, "mounts", "cat /data/file; touch /data/new 2>/dev/null || echo no; touch /mem/x && echo yes");
     config.mounts = vec![
         Mount { target: "/data".into(), kind: MountKind::Bind { source }, read_only: true },
         Mount {
@@ -140,32 +144,26 @@ async fn volumes_and_memory_file_systems_are_mounted_as_asked() {
             read_only: false,
         },
     ];
-    let (_, text) = run(&runtime, &config).await;
+    let (_, text) = run(runtime, &config).await;
     assert_eq!(text, "content\nno\nyes\n");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_container_cannot_replace_its_termination_log_with_a_symlink() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let source = dir.path().join("message");
+async fn a_container_cannot_replace_its_termination_log_with_a_symlink(runtime: &Runc, dir: &Path) {
+    let source = dir.join("message");
     std::fs::write(&source, "").unwrap();
     let script =
         "rm -f /dev/termination-log; ln -sfn /etc/passwd /dev/termination-log; echo done > /dev/termination-log";
-    let mut config = container(dir.path(), "last-words", script);
+    let mut config = container(dir, "last-words", script);
     config.user = User { uid: 0, gid: 0, additional_gids: vec![] };
     let kind = MountKind::Bind { source: source.clone() };
     config.mounts = vec![Mount { target: "/dev/termination-log".into(), kind, read_only: false }];
-    run(&runtime, &config).await;
+    run(runtime, &config).await;
     assert!(std::fs::symlink_metadata(&source).unwrap().is_file(), "the kubelet would follow the link");
     assert_eq!(std::fs::read_to_string(&source).unwrap(), "done\n");
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn commands_run_inside_with_their_output_and_exit_code() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let config = container(dir.path(), "exec", "exec sleep 1000");
+async fn commands_run_inside_with_their_output_and_exit_code(runtime: &Runc, dir: &Path) {
+    let config = container(dir, "exec", "exec sleep 1000");
     let started = runtime.start(&config).await.unwrap();
     let command = ["sh", "-c", "read line; echo got $line; id -u; echo oops >&2; exit 7"].map(str::to_owned);
     let options =
@@ -182,21 +180,16 @@ async fn commands_run_inside_with_their_output_and_exit_code() {
     }
     assert_eq!((&out[..], &err[..]), (&b"got hello\n999\n"[..], &b"oops\n"[..]));
     assert_eq!(session.exit.await.unwrap().unwrap(), 7);
-    runtime.signal("exec", nix::libc::SIGKILL).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("exec").await.unwrap();
+    stop(runtime, "exec", started, nix::libc::SIGKILL).await;
     assert!(matches!(runtime.exec("exec", &options).await, Err(RuntimeError::NotRunning(_))));
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_program_that_does_not_exist_is_refused_with_the_reason() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let mut config = container(dir.path(), "absent", "");
+async fn a_program_that_does_not_exist_is_refused_with_the_reason(runtime: &Runc, dir: &Path) {
+    let mut config = container(dir, "absent", "");
     config.args = vec!["no-such-program".into()];
     let error = runtime.start(&config).await.unwrap_err().to_string();
     assert!(error.contains("no-such-program"), "{error}");
-    assert!(!dir.path().join("runtime/bundles/absent").exists());
+    assert!(!dir.join("runtime/bundles/absent").exists());
 }
 
 /// Runs a command; returns its output and exit code.
@@ -211,22 +204,19 @@ async fn exec(runtime: &Runc, id: &str, script: &str, tty: bool) -> (String, Res
     (String::from_utf8(text).unwrap(), session.exit.await.unwrap().map_err(|status| status.message))
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn commands_are_as_restricted_as_their_container() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn commands_are_as_restricted_as_their_container(runtime: &Runc, dir: &Path) {
     let root = User { uid: 0, gid: 0, additional_gids: vec![7] };
     for (id, user, held) in
         [("user", User { uid: 999, gid: 998, additional_gids: vec![2000] }, "0"), ("root", root, "21")]
     {
-        let mut config = container(dir.path(), id, "exec sleep 1000");
+        let mut config = container(dir, id, "exec sleep 1000");
         config.user = user;
         config.capabilities.add = vec!["CHOWN".into(), "KILL".into()];
         let started = runtime.start(&config).await.unwrap();
         let script = "for _ in $(seq 500); do grep -qx sleep /proc/1/comm && break; sleep 0.01; done; \
                       grep -E 'Cap|NoNewPrivs|^[UG]id|Groups' /proc/self/status; cat /proc/1/comm; hostname; pwd; \
                       grep -c gauntlet/test- /proc/self/cgroup; touch /x 2>/dev/null || echo read-only";
-        let (text, exit) = exec(&runtime, id, script, false).await;
+        let (text, exit) = exec(runtime, id, script, false).await;
         assert_eq!(exit, Ok(0));
         let User { uid, gid, additional_gids } = &config.user;
         for line in [
@@ -247,38 +237,28 @@ async fn commands_are_as_restricted_as_their_container() {
             assert!(text.lines().any(|found| found == line), "{line:?} is not in\n{text}");
         }
         assert!(!text.lines().any(|line| line == "0"), "no cgroup of the container in\n{text}");
-        runtime.signal(id, nix::libc::SIGKILL).await.unwrap();
-        ended(started.exit).await;
-        runtime.remove(id).await.unwrap();
+        stop(runtime, id, started, nix::libc::SIGKILL).await;
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn commands_get_a_terminal_when_they_ask_for_one() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let config = container(dir.path(), "tty", "exec sleep 1000");
+async fn commands_get_a_terminal_when_they_ask_for_one(runtime: &Runc, dir: &Path) {
+    let config = container(dir, "tty", "exec sleep 1000");
     let started = runtime.start(&config).await.unwrap();
     let script = "tty; test -t 1 && echo terminal; : < /dev/tty && echo controlling";
-    let (text, exit) = exec(&runtime, "tty", script, true).await;
+    let (text, exit) = exec(runtime, "tty", script, true).await;
     assert_eq!((text.as_str(), exit), ("/dev/pts/0\r\nterminal\r\ncontrolling\r\n", Ok(0)));
-    let (text, _) = exec(&runtime, "tty", "test -t 0 || echo none", false).await;
+    let (text, _) = exec(runtime, "tty", "test -t 0 || echo none", false).await;
     assert_eq!(text, "none\n");
-    runtime.signal("tty", nix::libc::SIGKILL).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("tty").await.unwrap();
+    stop(runtime, "tty", started, nix::libc::SIGKILL).await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn attach_works_with_and_without_a_terminal() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn attach_works_with_and_without_a_terminal(runtime: &Runc, dir: &Path) {
     for (id, tty, script, expected) in [
         ("pipe", false, "printf '> '; cat; test -t 0 || echo none", "> hello\nnone\n"),
         ("terminal", true, "printf '> '; read line; tty; echo got $line", "> hello\r\n/dev/pts/0\r\ngot hello\r\n"),
     ] {
         let interaction = Interaction { stdin: true, stdin_once: true, tty };
-        let config = ContainerConfig { interaction, ..container(dir.path(), id, script) };
+        let config = ContainerConfig { interaction, ..container(dir, id, script) };
         let started = runtime.start(&config).await.unwrap();
         let mut session = runtime.attach(id, &ExecOptions { stdin: true, tty, ..ExecOptions::default() }).unwrap();
         let mut transcript = String::new();
@@ -294,11 +274,8 @@ async fn attach_works_with_and_without_a_terminal() {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn commands_that_cannot_start_say_why_and_abandoned_ones_end() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let config = container(dir.path(), "refused", "exec sleep 1000");
+async fn commands_that_cannot_start_say_why_and_abandoned_ones_end(runtime: &Runc, dir: &Path) {
+    let config = container(dir, "refused", "exec sleep 1000");
     let started = runtime.start(&config).await.unwrap();
     let options = |command: &[&str]| ExecOptions {
         command: command.iter().map(|word| (*word).to_owned()).collect(),
@@ -318,11 +295,9 @@ async fn commands_that_cannot_start_say_why_and_abandoned_ones_end() {
     let Some(ExecOutput::Stdout(pid)) = abandoned.output.recv().await else { panic!("no process id") };
     drop(abandoned);
     let gone = format!("while kill -0 {}; do sleep 0.01; done", std::str::from_utf8(&pid).unwrap().trim());
-    let waited = tokio::time::timeout(DEADLINE, exec(&runtime, "refused", &gone, false)).await;
+    let waited = tokio::time::timeout(DEADLINE, exec(runtime, "refused", &gone, false)).await;
     assert_eq!(waited.expect("an abandoned command ends").1, Ok(0));
-    runtime.signal("refused", nix::libc::SIGKILL).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("refused").await.unwrap();
+    stop(runtime, "refused", started, nix::libc::SIGKILL).await;
 }
 
 /// A server's container with a volume of its own at `/data`.
@@ -339,33 +314,25 @@ fn server(directory: &Path, program: &str, arguments: &[&str]) -> ContainerConfi
     config
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn redis_works_without_privileges_on_a_read_only_root() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn redis_works_without_privileges_on_a_read_only_root(runtime: &Runc, dir: &Path) {
     let arguments = ["--port", "0", "--unixsocket", "/data/socket", "--dir", "/data", "--appendonly", "yes"];
-    let config = server(dir.path(), "redis-server", &arguments);
+    let config = server(dir, "redis-server", &arguments);
     let started = runtime.start(&config).await.unwrap();
     let script = "until redis-cli -s /data/socket ping >/dev/null 2>&1; do sleep 0.02; done; \
                   redis-cli -s /data/socket set a b; redis-cli -s /data/socket get a; \
                   grep -E '^(Uid|CapBnd|NoNewPrivs|Seccomp):' /proc/1/status | tr -s '\\t' ' '";
-    let answer = tokio::time::timeout(DEADLINE, exec(&runtime, "redis-server", script, false)).await;
+    let answer = tokio::time::timeout(DEADLINE, exec(runtime, "redis-server", script, false)).await;
     let (text, exit) = answer.expect("redis answers in time");
     assert_eq!(exit, Ok(0));
     let expected = ["OK", "b", "Uid: 999 999 999 999", "CapBnd: 0000000000000000", "NoNewPrivs: 1", "Seccomp: 2"];
     assert_eq!(text.lines().collect::<Vec<_>>(), expected);
-    runtime.signal("redis-server", nix::libc::SIGTERM).await.unwrap();
-    assert_eq!(ended(started.exit).await.code, 0, "redis obeys SIGTERM");
-    assert!(dir.path().join("data/appendonlydir").is_dir());
-    runtime.remove("redis-server").await.unwrap();
+    assert_eq!(stop(runtime, "redis-server", started, nix::libc::SIGTERM).await.code, 0, "redis obeys SIGTERM");
+    assert!(dir.join("data/appendonlydir").is_dir());
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn jetstream_works_without_privileges_on_a_read_only_root() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn jetstream_works_without_privileges_on_a_read_only_root(runtime: &Runc, dir: &Path) {
     let arguments = ["--addr", "127.0.0.1", "--port", "-1", "-js", "--store_dir", "/data"];
-    let config = server(dir.path(), "nats-server", &arguments);
+    let config = server(dir, "nats-server", &arguments);
     let started = runtime.start(&config).await.unwrap();
     let options = LogOptions { follow: true, ..LogOptions::default() };
     let mut log = runtime.logs(&config.log_path, &options).await.unwrap();
@@ -376,17 +343,12 @@ async fn jetstream_works_without_privileges_on_a_read_only_root() {
         }
     };
     tokio::time::timeout(DEADLINE, ready).await.expect("the server is ready in time");
-    assert!(dir.path().join("data/jetstream").is_dir());
-    runtime.signal("nats-server", nix::libc::SIGTERM).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("nats-server").await.unwrap();
+    assert!(dir.join("data/jetstream").is_dir());
+    stop(runtime, "nats-server", started, nix::libc::SIGTERM).await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn postgresql_creates_its_database_on_first_start_as_any_user() {
+async fn postgresql_creates_its_database_on_first_start_as_any_user(runtime: &Runc, dir: &Path) {
     live_test::require_program("pg_ctlcluster");
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
     let catalogue = Catalogue::new(vec![]);
     let recipe = catalogue.find("postgres:15").unwrap();
     for uid in [0, 999] {
@@ -400,29 +362,24 @@ async fn postgresql_creates_its_database_on_first_start_as_any_user() {
             read_only_root: false,
             capabilities: Capabilities::default(),
             limits: Limits::default(),
-            ..container(dir.path(), &id, "")
+            ..container(dir, &id, "")
         };
         let started = runtime.start(&config).await.unwrap();
         let script = "until pg_isready --host=127.0.0.1 > /dev/null; do sleep 0.1; done; \
                       PGPASSWORD=secret psql --host=127.0.0.1 --username=shop --tuples-only --no-align \
                       --command='select current_database()' orders";
-        let answer = tokio::time::timeout(DEADLINE, exec(&runtime, &id, script, false)).await;
+        let answer = tokio::time::timeout(DEADLINE, exec(runtime, &id, script, false)).await;
         assert_eq!(answer.expect("PostgreSQL answers in time"), ("orders\n".to_owned(), Ok(0)));
-        runtime.signal(&id, nix::libc::SIGTERM).await.unwrap();
-        assert_eq!(ended(started.exit).await.code, 0, "PostgreSQL obeys SIGTERM");
-        runtime.remove(&id).await.unwrap();
+        assert_eq!(stop(runtime, &id, started, nix::libc::SIGTERM).await.code, 0, "PostgreSQL obeys SIGTERM");
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn a_starting_command_has_nothing_that_its_container_could_read() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn a_starting_command_has_nothing_that_its_container_could_read(runtime: &Runc, dir: &Path) {
     // Only this test process and the reader know the secret, and the reader does not search its own memory. If the
     // reader finds the secret, it has read a command that was forked from this process.
     let secret =
         format!("secret-{}", std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_nanos());
-    let mut config = container(dir.path(), "reader", "");
+    let mut config = container(dir, "reader", "");
     config.user = User::default();
     config.limits = Limits::default();
     config.args = ["/reader", reader::ARGUMENT, &secret].map(str::to_owned).to_vec();
@@ -447,14 +404,11 @@ async fn a_starting_command_has_nothing_that_its_container_could_read() {
     runtime.remove("reader").await.unwrap();
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn containers_of_a_pod_share_its_limit_of_processes() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn containers_of_a_pod_share_its_limit_of_processes(runtime: &Runc, dir: &Path) {
     let limited = |id: &str| {
         // The script prints `ready` once all its processes have started.
         let script = "for n in $(seq 40); do sleep 1000 & done; echo ready; wait";
-        let mut config = container(dir.path(), id, script);
+        let mut config = container(dir, id, script);
         config.cgroup = format!("pod/{id}");
         config.limits = Limits { pod_processes: Some(70), ..Limits::default() };
         config
@@ -464,61 +418,50 @@ async fn containers_of_a_pod_share_its_limit_of_processes() {
     let options = LogOptions { follow: true, ..LogOptions::default() };
     let mut log = runtime.logs(&first.log_path, &options).await.unwrap();
     assert_eq!(&tokio::time::timeout(DEADLINE, log.next()).await.unwrap().unwrap().unwrap()[..], b"ready\n");
-    let (_, text) = run(&runtime, &limited("second")).await;
+    let (_, text) = run(runtime, &limited("second")).await;
     assert!(text.contains("Cannot fork"), "{text:?}");
-    runtime.signal("first", nix::libc::SIGKILL).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("first").await.unwrap();
+    stop(runtime, "first", started, nix::libc::SIGKILL).await;
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn privileged_containers_reach_the_host_only_with_host_access() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
+async fn privileged_containers_reach_the_host_only_with_host_access(runtime: &Runc, dir: &Path) {
     let script = "mount -t tmpfs none /mnt 2>/dev/null && echo mounts; test -w /proc/sys/kernel/core_pattern && echo \
                   settings; mknod /tmp/kmsg c 1 11; (: < /tmp/kmsg) 2>/dev/null && echo devices; echo end";
     for (host_access, expected) in [(false, "end\n"), (true, "mounts\nsettings\ndevices\nend\n")] {
-        let mut config = container(dir.path(), &format!("privileged-{host_access}"), script);
+        let mut config = container(dir, &format!("privileged-{host_access}"), script);
         (config.user, config.privileged, config.host_access) = (User::default(), true, host_access);
         (config.capabilities, config.read_only_root) = (Capabilities::default(), false);
-        assert_eq!(run(&runtime, &config).await.1, expected, "{host_access}");
+        assert_eq!(run(runtime, &config).await.1, expected, "{host_access}");
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn containers_use_none_of_the_kernels_key_quota() {
-    let dir = tempfile::tempdir().unwrap();
-    let runtime = runtime(dir.path());
-    let started = runtime.start(&container(dir.path(), "keyless", "exec sleep 60")).await.unwrap();
+async fn containers_use_none_of_the_kernels_key_quota(runtime: &Runc, dir: &Path) {
+    let started = runtime.start(&container(dir, "keyless", "exec sleep 60")).await.unwrap();
     // A kernel without keyrings has neither this file nor a quota.
     let keys = std::fs::read_to_string("/proc/keys").unwrap_or_default();
-    runtime.signal("keyless", nix::libc::SIGKILL).await.unwrap();
-    ended(started.exit).await;
-    runtime.remove("keyless").await.unwrap();
+    stop(runtime, "keyless", started, nix::libc::SIGKILL).await;
     assert!(!keys.contains("_ses.keyless"), "{keys}");
 }
 
 pub fn tests() -> Vec<live_test::Test> {
-    let own = live_test::tests![
-        the_security_context_holds_inside,
-        the_default_profile_refuses_system_calls_and_lets_programs_work,
-        a_container_cannot_replace_its_termination_log_with_a_symlink,
-        signals_end_a_container_and_nothing_of_it_stays,
-        volumes_and_memory_file_systems_are_mounted_as_asked,
-        commands_run_inside_with_their_output_and_exit_code,
-        a_program_that_does_not_exist_is_refused_with_the_reason,
-        commands_are_as_restricted_as_their_container,
-        commands_get_a_terminal_when_they_ask_for_one,
-        attach_works_with_and_without_a_terminal,
-        commands_that_cannot_start_say_why_and_abandoned_ones_end,
-        redis_works_without_privileges_on_a_read_only_root,
-        jetstream_works_without_privileges_on_a_read_only_root,
-        postgresql_creates_its_database_on_first_start_as_any_user,
-        #[busy]
-        a_starting_command_has_nothing_that_its_container_could_read,
-        containers_of_a_pod_share_its_limit_of_processes,
-        containers_use_none_of_the_kernels_key_quota,
-        privileged_containers_reach_the_host_only_with_host_access,
+    let own = vec![
+        runc_test(the_security_context_holds_inside),
+        runc_test(the_default_profile_refuses_system_calls_and_lets_programs_work),
+        runc_test(a_container_cannot_replace_its_termination_log_with_a_symlink),
+        runc_test(signals_end_a_container_and_nothing_of_it_stays),
+        runc_test(volumes_and_memory_file_systems_are_mounted_as_asked),
+        runc_test(commands_run_inside_with_their_output_and_exit_code),
+        runc_test(a_program_that_does_not_exist_is_refused_with_the_reason),
+        runc_test(commands_are_as_restricted_as_their_container),
+        runc_test(commands_get_a_terminal_when_they_ask_for_one),
+        runc_test(attach_works_with_and_without_a_terminal),
+        runc_test(commands_that_cannot_start_say_why_and_abandoned_ones_end),
+        runc_test(redis_works_without_privileges_on_a_read_only_root),
+        runc_test(jetstream_works_without_privileges_on_a_read_only_root),
+        runc_test(postgresql_creates_its_database_on_first_start_as_any_user),
+        runc_test(a_starting_command_has_nothing_that_its_container_could_read).busy(),
+        runc_test(containers_of_a_pod_share_its_limit_of_processes),
+        runc_test(containers_use_none_of_the_kernels_key_quota),
+        runc_test(privileged_containers_reach_the_host_only_with_host_access),
     ];
     live_test::concat([own, binds::tests(), syncs::tests()])
 }

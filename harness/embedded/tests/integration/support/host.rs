@@ -50,29 +50,19 @@ pub struct Host {
     pub mounts: Vec<String>,
     pub cgroups: Vec<PathBuf>,
     pub files: BTreeSet<PathBuf>,
-    /// Addresses, routes, packet filter and forwarding of the host.
     pub network: [String; 4],
 }
 
 impl Host {
     pub fn look(sandbox: &Sandbox) -> Self {
-        let directory = sandbox.directory.path();
         let clusters = fs::read_dir(sandbox.state_dir().join("clusters")).into_iter().flatten();
         let files: BTreeSet<PathBuf> = clusters.filter_map(|entry| Some(entry.ok()?.path())).collect();
-        let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-        let own = directory.join("state").display().to_string();
         Self {
-            processes: processes(&own),
-            mounts: mounts.lines().filter(|line| line.contains(&own)).map(str::to_owned).collect(),
+            processes: processes(&sandbox.state_dir().display().to_string()),
+            mounts: mounts_below(&sandbox.state_dir()),
             cgroups: ["a", "b"].iter().flat_map(|id| cgroups(&sandbox.config(id).paths())).collect(),
             files,
-            network: [
-                stdout_of(&["ip", "-o", "address"]),
-                stdout_of(&["ip", "route", "show", "table", "all"]),
-                // `--stateless` omits packet counters, which unrelated traffic on the host would change.
-                stdout_of(&["nft", "--stateless", "list", "ruleset"]),
-                fs::read_to_string("/proc/sys/net/ipv4/ip_forward").unwrap_or_default(),
-            ],
+            network: network_state(),
         }
     }
 
@@ -91,6 +81,22 @@ impl Host {
         let now = &self.network;
         if before == now { Ok(()) } else { Err(format!("network before: {before:?}, now: {now:?}").into()) }
     }
+}
+
+/// Addresses, routes, packet filter and forwarding of the host.
+pub fn network_state() -> [String; 4] {
+    [
+        stdout_of(&["ip", "-o", "address"]),
+        stdout_of(&["ip", "route", "show", "table", "all"]),
+        // `--stateless` omits packet counters, which unrelated traffic on the host would change.
+        stdout_of(&["nft", "--stateless", "list", "ruleset"]),
+        fs::read_to_string("/proc/sys/net/ipv4/ip_forward").unwrap(),
+    ]
+}
+
+pub fn mounts_below(directory: &Path) -> Vec<String> {
+    let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap();
+    mounts.lines().filter(|line| line.contains(directory.to_str().unwrap())).map(str::to_owned).collect()
 }
 
 /// Returns the processes that have mounts below `directory`, and all processes that share a PID namespace with one of
@@ -118,7 +124,7 @@ fn processes(directory: &str) -> BTreeSet<i32> {
 
 fn stdout_of(command: &[&str]) -> String {
     let output = Command::new(command[0]).args(&command[1..]).output().expect("the program is there");
-    assert!(output.status.success(), "{command:?} failed");
+    assert!(output.status.success(), "{command:?} failed: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
