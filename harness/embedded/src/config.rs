@@ -34,7 +34,7 @@ const HEARTBEAT: Duration = Duration::from_secs(10);
 const ID_LIMIT: usize = 40;
 
 /// An embedded cluster to be started.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
     /// Unique on the machine: lower-case letters, digits and dashes.
@@ -141,28 +141,7 @@ impl Config {
             id: id.into(),
             state_dir: default_state_dir(),
             nodes: (1..=workers).map(worker).collect(),
-            detached: false,
-            kubernetes: Programs::default(),
-            programs: BTreeMap::new(),
-            node_grace_seconds: None,
-            min_sync_period_seconds: 0,
-            sync_latency_milliseconds: 0,
-            peer_delay_milliseconds: 0,
-            image_pull_milliseconds: 0,
-            pod_start_milliseconds: 0,
-            dns_cache_seconds: 0,
-            seed: 0,
-            host_access: false,
-            separate_volumes: false,
-            needs_layers: false,
-            zones: false,
-            rootless: false,
-            ids: Vec::new(),
-            images: Vec::new(),
-            pulled: BTreeMap::new(),
-            pulls: None,
-            image_cache: PathBuf::new(),
-            allowed_hosts: Vec::new(),
+            ..Self::default()
         }
     }
 
