@@ -122,6 +122,15 @@ pub(super) mod tests {
 
     /// Runs an entrypoint with a `PATH` in which `programs` are stub scripts.
     pub fn run(entrypoint: &[String], arguments: &[&str], programs: &[(&str, &str)]) -> String {
+        run_with_env(entrypoint, arguments, programs, &[])
+    }
+
+    pub fn run_with_env(
+        entrypoint: &[String],
+        arguments: &[&str],
+        programs: &[(&str, &str)],
+        env: &[(&str, &str)],
+    ) -> String {
         let dir = tempfile::tempdir().unwrap();
         for (name, body) in programs {
             let path = dir.path().join(name);
@@ -130,8 +139,9 @@ pub(super) mod tests {
             std::fs::set_permissions(&path, mode).unwrap();
         }
         let path = format!("{}:{PATH}", dir.path().display());
-        let output = Command::new(&entrypoint[0]).args(&entrypoint[1..]).args(arguments).env("PATH", path).output();
-        String::from_utf8(output.unwrap().stdout).unwrap()
+        let mut command = Command::new(&entrypoint[0]);
+        command.args(&entrypoint[1..]).args(arguments).envs(env.iter().copied()).env("PATH", path);
+        String::from_utf8(command.output().unwrap().stdout).unwrap()
     }
 
     fn entrypoint(image: &str) -> Vec<String> {

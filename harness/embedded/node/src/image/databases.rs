@@ -65,30 +65,18 @@ fn valkey() -> ImageSpec {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
-    use std::process::Command;
+    use super::super::builtin::{self, tests::run_with_env};
 
     /// Runs a script with a stub `program` that prints its arguments, or the configuration file that it was given.
     fn run(script: &str, program: &str, arguments: &[&str], env: &[(&str, &str)]) -> String {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join(program);
-        let body = "#!/bin/sh\nif [ -f \"$1\" ]; then cat \"$1\"; rm \"$1\"; else echo \"$@\"; fi\n";
-        std::fs::write(&path, body).unwrap();
-        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
-        let mut command = Command::new("sh");
-        command.args(["-c", script, "entrypoint.sh"]).args(arguments).envs(env.iter().copied());
-        let output = command.env("PATH", format!("{}:/usr/bin:/bin", dir.path().display())).output().unwrap();
-        String::from_utf8(output.stdout).unwrap()
+        let body = r#"if [ -f "$1" ]; then cat "$1"; rm "$1"; else echo "$@"; fi"#;
+        run_with_env(&builtin::script(script, "entrypoint.sh"), arguments, &[(program, body)], env)
     }
 
     #[test]
     fn an_older_etcd_runs_without_the_options_that_it_does_not_know() {
         let fake = "if [ \"$1\" = --help ]; then printf '  --name x\\n  --data-dir y\\n'; else echo \"$@\"; fi";
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("etcd");
-        std::fs::write(&path, format!("#!/bin/sh\n{fake}\n")).unwrap();
-        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
-        let script = include_str!("entrypoints/etcd.sh").replace("/usr/bin/etcd", &path.display().to_string());
+        let etcd = builtin::script(&include_str!("entrypoints/etcd.sh").replace("/usr/bin/etcd", "fake"), "etcd");
         for (arguments, expected) in [
             (&["--name=a", "--data-dir", "/d"][..], "--name=a --data-dir /d\n"),
             (&["-name", "a", "--new=1", "--data-dir=/d"], "-name a --data-dir=/d\n"),
@@ -96,7 +84,7 @@ mod tests {
             (&["--name=a", "--new"], "--name=a\n"),
             (&["--new", "--name=a b"], "--name=a b\n"),
         ] {
-            assert_eq!(run(&script, "none", arguments, &[]), expected, "{arguments:?}");
+            assert_eq!(run_with_env(&etcd, arguments, &[("fake", fake)], &[]), expected, "{arguments:?}");
         }
     }
 

@@ -103,13 +103,10 @@ mod tests {
             (Kind::Liveness, json!({}), "++--+---", ".......F"),
             (Kind::Startup, json!({"failureThreshold": 2}), "-+", ".P"),
             (Kind::Startup, json!({"failureThreshold": 2}), "--", ".F"),
+            // An attempt that could not be made does not count.
+            (Kind::Liveness, json!({"failureThreshold": 2}), "-?-", "..F"),
         ] {
             assert_eq!(verdicts(kind, probe.clone(), outcomes), expected, "{kind} {probe} {outcomes}");
         }
-    }
-
-    #[test]
-    fn attempts_that_could_not_be_made_do_not_count() {
-        assert_eq!(verdicts(Kind::Liveness, json!({"failureThreshold": 2}), "-?-"), "..F");
     }
 }

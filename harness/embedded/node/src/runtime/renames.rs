@@ -93,60 +93,52 @@ pub fn find_in(root: &File, path: &Path) -> Option<OwnedFd> {
 
 #[cfg(test)]
 mod tests {
-    use std::ffi::{CStr, CString};
+    use std::ffi::CString;
     use std::os::unix::fs::symlink;
 
     use super::*;
 
-    fn name(text: &CStr) -> Name {
-        Name::at(u64::from(AT_FDCWD.cast_unsigned()), text.as_ptr() as u64)
+    /// A directory with the files `new` and `inner/old`, and a link to the former.
+    fn files() -> tempfile::TempDir {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir(dir.path().join("inner")).unwrap();
+        fs::write(dir.path().join("new"), "new").unwrap();
+        fs::write(dir.path().join("inner/old"), "old").unwrap();
+        symlink("new", dir.path().join("link")).unwrap();
+        dir
+    }
+
+    /// The content of the file that is found if this process renames one path to the other.
+    fn found(directory: i32, paths: [PathBuf; 2]) -> Option<String> {
+        let texts = paths.map(|path| CString::new(path.as_os_str().as_bytes()).unwrap());
+        let names = texts.each_ref().map(|text| Name::at(u64::from(directory.cast_unsigned()), text.as_ptr() as u64));
+        replacing(std::process::id(), names).unwrap().map(|file| io::read_to_string(file).unwrap())
     }
 
     #[test]
     fn only_regular_files_that_replace_something_are_found() {
-        let dir = tempfile::tempdir().unwrap();
-        for file in ["new", "old"] {
-            fs::write(dir.path().join(file), file).unwrap();
-        }
-        symlink("new", dir.path().join("link")).unwrap();
-        for (from, to, expected) in [
-            ("new", "old", true),
-            ("new", "link", true),
-            ("new", "none", false),
-            ("link", "old", false),
-            ("none", "old", false),
+        let dir = files();
+        for (names, expected) in [
+            (["new", "inner/old"], Some("new")),
+            (["new", "link"], Some("new")),
+            (["new", "none"], None),
+            (["link", "inner/old"], None),
+            (["none", "inner/old"], None),
         ] {
-            let texts = [from, to].map(|file| CString::new(dir.path().join(file).as_os_str().as_bytes()).unwrap());
-            let found = replacing(std::process::id(), [name(&texts[0]), name(&texts[1])]).unwrap();
-            assert_eq!(
-                found.map(|file| io::read_to_string(file).unwrap()),
-                expected.then(|| from.to_owned()),
-                "{from} {to}"
-            );
+            assert_eq!(found(AT_FDCWD, names.map(|name| dir.path().join(name))).as_deref(), expected, "{names:?}");
         }
     }
 
     #[test]
     fn an_absolute_path_needs_no_directory() {
-        let dir = tempfile::tempdir().unwrap();
-        let names = ["new", "old"].map(|file| {
-            fs::write(dir.path().join(file), file).unwrap();
-            CString::new(dir.path().join(file).as_os_str().as_bytes()).unwrap()
-        });
-        let at = |text: &CString| Name::at(u64::from((-1_i32).cast_unsigned()), text.as_ptr() as u64);
-        let found = replacing(std::process::id(), [at(&names[0]), at(&names[1])]).unwrap();
-        assert_eq!(io::read_to_string(found.unwrap()).unwrap(), "new");
+        let dir = files();
+        assert_eq!(found(-1, ["new", "inner/old"].map(|name| dir.path().join(name))).unwrap(), "new");
     }
 
     #[test]
     fn a_relative_path_begins_at_its_directory() {
-        let dir = tempfile::tempdir().unwrap();
-        fs::create_dir(dir.path().join("inner")).unwrap();
-        fs::write(dir.path().join("new"), "new").unwrap();
-        fs::write(dir.path().join("inner/old"), "old").unwrap();
+        let dir = files();
         let inner = File::open(dir.path().join("inner")).unwrap();
-        let at = |text: &CStr| Name::at(u64::try_from(inner.as_raw_fd()).unwrap(), text.as_ptr() as u64);
-        let found = replacing(std::process::id(), [at(c"../new"), at(c"old")]).unwrap();
-        assert_eq!(io::read_to_string(found.unwrap()).unwrap(), "new");
+        assert_eq!(found(inner.as_raw_fd(), ["../new", "old"].map(PathBuf::from)).unwrap(), "new");
     }
 }

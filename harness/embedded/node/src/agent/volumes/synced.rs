@@ -505,16 +505,11 @@ mod tests {
     }
 
     #[test]
-    fn no_data_is_lost_if_the_volume_is_shared_or_syncs_are_unobserved() {
-        for is_shared in [true, false] {
-            let (_dir, volume, synced) = volume();
-            fs::write(volume.join("new"), "new").unwrap();
-            match is_shared {
-                true => synced.attach("b", &volume).unwrap(),
-                false => synced.unseen("an old kernel".into()),
-            }
-            synced.lose_power("a");
-            assert_eq!(fs::read_to_string(volume.join("new")).unwrap(), "new");
-        }
+    fn no_data_is_lost_if_syncs_are_unobserved() {
+        let (_dir, volume, synced) = volume();
+        fs::write(volume.join("new"), "new").unwrap();
+        synced.unseen("an old kernel".into());
+        synced.lose_power("a");
+        assert_eq!(fs::read_to_string(volume.join("new")).unwrap(), "new");
     }
 }

@@ -263,14 +263,9 @@ mod tests {
         let logs = Logs::default();
         let line = [vec![b'x'; 8191], b"\n".to_vec()].concat();
         let count = usize::try_from(FILE_LIMIT).unwrap() / line.len() + 1;
-        let text = line.repeat(count);
-        logs.create(&path).unwrap().copy(text.as_slice(), tokio::io::empty()).await;
+        let written = line.repeat(count);
+        logs.create(&path).unwrap().copy(written.as_slice(), tokio::io::empty()).await;
         assert!(rotated_path(&path).exists());
-        let mut stream = read(&path, &LogOptions::default(), None).unwrap();
-        let mut length = 0;
-        while let Some(chunk) = stream.next().await {
-            length += chunk.unwrap().len();
-        }
-        assert_eq!(length, text.len());
+        assert_eq!(text(&directory, LogOptions::default()).await.len(), written.len());
     }
 }
