@@ -315,7 +315,7 @@ impl<'a> Documented<'a> {
 
     /// Injects the data loss and heals it at once, leaving an empty store. Returns whether it took effect.
     async fn lose_data(&self, control: &Control) -> Result<bool, Error> {
-        let Self { ctx, target, dataset, .. } = *self;
+        let Self { ctx, target, .. } = *self;
         let lost = if self.loss == Loss::Deletion {
             ctx.with_fault(Wipe::new(ctx, target.store), control, async { Ok(()) }).await?
         } else {

@@ -71,7 +71,6 @@ fn sizes(store: &Store, validation: &mut Validation<'_>) {
 mod tests {
     use super::*;
     use gauntlet_manifests::yaml;
-    use gauntlet_model::contract::store::StoreKind;
     use std::time::Duration;
 
     #[test]

@@ -1,6 +1,6 @@
 //! Tests CPU stress, memory stress and clock skew in a container with resource limits, also across container restarts.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, healed, inject, proven, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, healed, inject, proven, text};
 use gauntlet_cluster::exec::{ContainerRef, exec};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Quiet;

@@ -1,6 +1,6 @@
 //! Pods that are killed.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, proven, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, proven, text};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::{own_pods, ready};
 use gauntlet_faults::disturbance::FaultContext;

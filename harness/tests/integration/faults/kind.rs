@@ -1,13 +1,14 @@
 //! Tests the kind provider's node faults without Docker. A fake `docker` program stops, pauses and disconnects the
 //! nodes of an embedded cluster, as Docker would the nodes of a kind cluster.
 
-use super::support::{Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, run_pods, text};
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
 use gauntlet_cluster::node_agent::NodeAgents;
 use gauntlet_faults::disturbance::FaultContext;
-use gauntlet_faults::kinds::node_outage::NodeOutage;
+use gauntlet_faults::kinds::node_outage::Outage;
 use gauntlet_faults::open_faults::{heal_all, still_open};
+use gauntlet_faults::{Disturbance, Injected};
 use gauntlet_model::Capability;
 use gauntlet_provider_kind::Kind;
 use gauntlet_provider_kind::load::Agent;
@@ -16,6 +17,7 @@ use gauntlet_recording::Proof;
 use live_test::Failed;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 const ID: &str = "hands-1-1";
 const RUN: &str = "hands";
@@ -126,7 +128,7 @@ async fn failed_injection_is_healed(fault_context: &FaultContext, machine: &Mach
 
 async fn failed_healing_stays_in_the_journal(fault_context: &FaultContext, machine: &Machine) -> Outcome {
     let outage = inject(fault_context, outage_of(NODE, Outage::Disconnect)).await?;
-    let effect = outage.prove_effect().await;
+    outage.prove_effect().await;
     machine.write("fail", "docker network connect")?;
     let refused = outage.heal().await.err().ok_or("the node came back")?;
     check(refused.message.contains("no luck with docker network connect"), &refused.message)?;

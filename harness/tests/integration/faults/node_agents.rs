@@ -1,6 +1,6 @@
 //! Faults injected by node agents, on a cluster that is accessed through the kubeconfig provider.
 
-use super::support::{Outcome, check, cluster_test, healed, proven, reaches, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, healed, proven, reaches, run_pods, text};
 use super::{containers, overlap, traffic};
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::images::AGENT_IMAGE;
@@ -10,6 +10,7 @@ use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::journal::Listed;
 use gauntlet_faults::kinds::crash::CrashContainer;
 use gauntlet_faults::pods::ContainerId;
+use gauntlet_faults::traffic::DisturbTraffic;
 use gauntlet_model::Capability;
 use gauntlet_provider_kubeconfig::Kubeconfig;
 use kube::config::Kubeconfig as File;

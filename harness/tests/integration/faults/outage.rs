@@ -1,7 +1,7 @@
 //! Node outages (stop, freeze, disconnect) and API server outages.
 
 use super::support::{
-    Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, reaches_again, run_pods, shown, text,
+    Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, reaches_again, run_pods, text,
 };
 use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_faults::disturbance::FaultContext;

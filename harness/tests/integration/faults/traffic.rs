@@ -1,6 +1,6 @@
 //! Traffic that is partitioned or degraded.
 
-use super::support::{Outcome, check, cluster_test, healed, inject, proven, reaches, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, healed, inject, proven, reaches, run_pods, text};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::open_faults::heal_all;
@@ -36,7 +36,7 @@ pub async fn a_partition_is_proven_and_healed(fault_context: &FaultContext) -> O
 /// proves nothing if the path did not answer beforehand.
 async fn a_partition_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, DisturbTraffic::partition(vec![pod("a")], vec![pod("b")])).await?;
-    let effect = first.prove_effect().await;
+    first.prove_effect().await;
     let one_way = TrafficFault {
         from: vec![pod("a")],
         to: vec![pod("b")],

@@ -1,6 +1,6 @@
 //! Damaged files on PVCs.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, proven, shown, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, proven, text};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::pvcs::{MOUNT, Pvc};

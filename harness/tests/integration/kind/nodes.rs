@@ -4,7 +4,8 @@ use super::machine::Machine;
 use crate::support::elsewhere::Elsewhere;
 use gauntlet_engine::directory::RunRecord;
 use gauntlet_faults::Disturbance;
-use gauntlet_faults::kinds::node_outage::Outage;
+use gauntlet_faults::kinds::api_outage::StopApi;
+use gauntlet_faults::kinds::node_outage::{NodeOutage, Outage};
 use gauntlet_recording::RunId;
 
 fn clean_heals_node_faults_of_a_killed_run() {

@@ -2,6 +2,7 @@
 
 use super::machine::{Machine, NOWHERE};
 use gauntlet_engine::directory::RunRecord;
+use gauntlet_faults::kinds::drain::Cordon;
 use gauntlet_recording::RunId;
 
 /// A cluster id that belongs to no run on this machine.
