@@ -14,18 +14,14 @@ pub struct Layout {
 }
 
 impl Layout {
-    pub fn pods_on(&self, nodes: &[String]) -> Vec<String> {
-        self.nodes.iter().filter(|(_, node)| nodes.contains(node)).map(|(pod, _)| pod.clone()).collect()
-    }
-
     /// Why no replica can take over if these nodes are lost: a primary has no replica on another node, or the remaining
     /// primaries lack the majority to elect one.
     pub fn obstacle(&self, nodes: &[String]) -> Option<String> {
-        let lost = self.pods_on(nodes);
+        let is_lost = |pod: &str| self.nodes.get(pod).is_some_and(|node| nodes.contains(node));
         let nodes = nodes.join(" and ");
-        let loses_primary = |group: &&Group| group.primary().is_some_and(|primary| lost.contains(&primary.pod));
+        let loses_primary = |group: &&Group| group.primary().is_some_and(|primary| is_lost(&primary.pod));
         let affected: Vec<&Group> = self.status.groups.iter().filter(loses_primary).collect();
-        if let Some(alone) = affected.iter().find(|group| group.replicas().all(|replica| lost.contains(&replica.pod))) {
+        if let Some(alone) = affected.iter().find(|group| group.replicas().all(|replica| is_lost(&replica.pod))) {
             let pod = &alone.primary()?.pod;
             return Some(format!("the primary {pod} ran on {nodes}, and has no replica on another node"));
         }

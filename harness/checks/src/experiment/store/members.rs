@@ -11,7 +11,6 @@ use crate::status::{
     REPLICA_TAKEOVER, REPLICAS_CURRENT, REPLICAS_IN_SYNC, SENTINEL_QUORUM, STREAM_REPLICAS, StatusCheck,
 };
 use gauntlet_findings::built_in_check::HAS_ONE_PRIMARY;
-use gauntlet_findings::duration::micros;
 use gauntlet_findings::findings;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::status::Holds;
@@ -94,8 +93,7 @@ pub fn primary_rejoins(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         for pod in primaries.filter(|pod| hit.victims.contains(pod)) {
             let check = watched.check(PRIMARY_REJOINS).about(Subject::pod(&pod));
             let expected = expect(check, Condition::Rejoined(pod), reader.healed_us(), watched.store.rejoins_within);
-            let has_rejoined = watched.judge(expected, answer)?;
-            answer.require(has_rejoined);
+            watched.require(expected, answer)?;
         }
     }
     Ok(())
@@ -119,8 +117,7 @@ pub fn one_primary(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
             }
             None => watched.at_end(ONE_PRIMARY, Condition::OnePrimary { throughout: false })?,
         };
-        let has_one = watched.judge(expected, answer)?;
-        answer.require(has_one);
+        watched.require(expected, answer)?;
     }
     Ok(())
 }
@@ -150,8 +147,7 @@ pub fn stores_have_one_primary(reader: &Reader<'_>, answer: &mut Answer) -> Judg
     for store in reader.facts.stores.iter().filter(is_sampled) {
         let check = reader.situated(ONE_PRIMARY, HAS_ONE_PRIMARY.id).about(Subject::store(&store.name));
         let expected = expect(check, Condition::OnePrimary { throughout: false }, recovery.at_us, within);
-        let has_one = Watched::new(reader, store).judge(expected, answer)?;
-        answer.require(has_one);
+        Watched::new(reader, store).require(expected, answer)?;
     }
     Ok(())
 }
@@ -168,8 +164,7 @@ pub fn primary_answers(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         let gone = reader.awaited(watched.check(PRIMARY_RETURNS), reader.healed_us(), old_pods)?;
         let from_us = gone.seen.last().map_or(gone.from_us, |last| last.at_us);
         let expected = expect(gone.check, Condition::PrimaryAnswers, from_us, reader.steady_within());
-        let answers = watched.judge(expected, answer)?;
-        answer.require(answers);
+        watched.require(expected, answer)?;
     }
     Ok(())
 }
@@ -177,8 +172,7 @@ pub fn primary_answers(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
 pub fn replicas_in_sync(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     if reader.recovery()?.has_recovered {
         for watched in Watched::all(reader, StoreFacts::has_primary) {
-            let are_in_sync = watched.judge(watched.at_end(REPLICAS_IN_SYNC, Condition::WritesArrive)?, answer)?;
-            answer.require(are_in_sync);
+            watched.require(watched.at_end(REPLICAS_IN_SYNC, Condition::WritesArrive)?, answer)?;
         }
     }
     Ok(())
@@ -193,16 +187,14 @@ pub fn sentinel_quorum(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         }
         let expected =
             expect(watched.check(SENTINEL_QUORUM), condition, reader.healed_us(), watched.sentinels_within());
-        let agree = watched.judge(expected, answer)?;
-        answer.require(agree);
+        watched.require(expected, answer)?;
     }
     Ok(())
 }
 
 pub fn members_agree(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     for watched in Watched::all(reader, StoreFacts::votes) {
-        let agree = watched.judge(watched.at_end(MEMBERS_AGREE, Condition::MembersAgree)?, answer)?;
-        answer.require(agree);
+        watched.require(watched.at_end(MEMBERS_AGREE, Condition::MembersAgree)?, answer)?;
     }
     Ok(())
 }
@@ -217,8 +209,7 @@ pub fn members_catch_up(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         // A pod that is replaced may still run when its fault is over.
         let from_us =
             if watched.loss() == Some(Loss::Replacement) { reader.recovery()?.at_us } else { reader.healed_us() };
-        let are_current = watched.judge(expect(check, Condition::CaughtUp, from_us, within), answer)?;
-        answer.require(are_current);
+        watched.require(expect(check, Condition::CaughtUp, from_us, within), answer)?;
     }
     Ok(())
 }
@@ -253,14 +244,15 @@ pub fn commits_confirmed(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     };
     let can_confirm = |store: &StoreFacts| store.has_primary() && store.surveyed.settings.confirmation.is_some();
     for watched in Watched::all(reader, |store| can_confirm(store) && allows_no_loss(store)) {
-        watched.judge(watched.at_end(COMMITS_CONFIRMED, Condition::CommitsConfirmed)?, answer)?;
+        answer.input(watched.awaited(watched.at_end(COMMITS_CONFIRMED, Condition::CommitsConfirmed)?)?);
     }
     Ok(())
 }
 
 pub fn settings_as_promised(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     for watched in Watched::all(reader, |store| store.has_primary() && !store.settings.is_empty()) {
-        watched.judge(watched.at_end(REPLICAS_IN_SYNC, Condition::Values(watched.store.settings.clone()))?, answer)?;
+        let expected = watched.at_end(REPLICAS_IN_SYNC, Condition::Values(watched.store.settings.clone()))?;
+        answer.input(watched.awaited(expected)?);
     }
     Ok(())
 }
@@ -273,14 +265,7 @@ pub fn stream_replicas(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         let check = reader.check_for(STREAM_REPLICAS, promise).about(Subject::store(&watched.store.name));
         let promised = watched.store.streams.clone();
         let condition = Condition::StreamReplicas { promised, warns: entry.is_inferred() };
-        let from_us = reader.recovery()?.at_us;
-        let sampled = watched.awaited(StatusCheck {
-            check,
-            condition,
-            from_us,
-            limit_us: micros(IN_SYNC_WITHIN),
-            samples: vec![],
-        })?;
+        let sampled = watched.awaited(expect(check, condition, reader.recovery()?.at_us, IN_SYNC_WITHIN))?;
         if entry.is_inferred() && sampled.decide().results.is_empty() {
             answer.remark(NoApplicationStream { store: watched.store.name.clone() });
         }

@@ -80,12 +80,12 @@ impl Watched<'_> {
         Ok(expected)
     }
 
-    /// Judges a condition, and returns whether it was met.
-    pub(super) fn judge(&self, expected: StatusCheck, answer: &mut Answer) -> Result<bool, Undecided> {
+    /// Judges a condition, and ends the experiment unless it was met.
+    pub(super) fn require(&self, expected: StatusCheck, answer: &mut Answer) -> Result<(), Undecided> {
         let sampled = self.awaited(expected)?;
-        let is_met = sampled.decide().state == State::Met;
+        answer.require(sampled.decide().state == State::Met);
         answer.input(sampled);
-        Ok(is_met)
+        Ok(())
     }
 
     /// As [`Self::awaited`], for a condition that has to be met before the healing, within `timeout` of `since_us`.
