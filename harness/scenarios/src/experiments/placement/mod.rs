@@ -3,6 +3,7 @@
 pub mod pods;
 pub mod shards;
 
+use gauntlet_checks::experiment::store::Layout;
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready;
 use gauntlet_engine::ScenarioContext;
@@ -22,10 +23,10 @@ pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> 
 pub fn most_disruptive_with<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
-    stores: &[shards::Placement],
+    stores: &[Layout],
 ) -> Option<&'a [String]> {
     Placement::current(ctx)
-        .most_disruptive_group(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
+        .most_disruptive_group(groups, |group| stores.iter().any(|store| store.obstacle(group).is_some()))
 }
 
 /// The node of each pod in a set; `None` for an unscheduled pod.

@@ -9,20 +9,14 @@ use gauntlet_recording::status::Status;
 use gauntlet_stores::driver::members::Members;
 use gauntlet_stores::driver::replicated::{self, Election, Question};
 
-/// Where the members of a sharded store run before a fault. In such a store, the remaining primaries elect the
-/// successor of a failed primary.
-pub struct Placement {
-    layout: Layout,
-}
-
-/// The placement of each sharded store. If a store's replicas are not in sync, records that as a check result and
-/// leaves the store out.
+/// The layout of each sharded store, in which the remaining primaries elect the successor of a failed primary. If a
+/// store's replicas are not in sync, records that as a check result and leaves the store out.
 ///
 /// # Errors
 /// A sharded store has no workload.
-pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement>, Error> {
+pub async fn all(ctx: &InspectionContext) -> Result<Vec<Layout>, Error> {
     let deployment = ctx.overlay_contract();
-    let mut placements = Vec::new();
+    let mut layouts = Vec::new();
     let has_nodes = ctx.cluster().workers().len() >= MIN_NODES;
     for store in replicated::stores(deployment, |election| has_nodes && election == Election::ByPrimaries) {
         let members = Members::new(ctx, store)?;
@@ -30,10 +24,10 @@ pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement>, Error> {
         if deployment.failover(&store.name).is_some()
             && is_replicating(ctx, members, replicated::promise(deployment, store)).await
         {
-            placements.push(Placement { layout: layout(members, Question::new(members).status().await) });
+            layouts.push(layout(members, Question::new(members).status().await));
         }
     }
-    Ok(placements)
+    Ok(layouts)
 }
 
 /// Returns a message if there is a node whose loss would leave a sharded store unable to fail over. Earlier failovers
@@ -43,16 +37,9 @@ pub async fn why_node_is_needed(ctx: &InspectionContext) -> Option<String> {
         Ok(stores) => stores,
         Err(error) => return Some(error.message),
     };
-    let is_needed = |node: &&String| stores.iter().any(|store| !store.can_fail_over(std::slice::from_ref(node)));
+    let is_needed = |node: &&String| stores.iter().any(|store| store.obstacle(std::slice::from_ref(node)).is_some());
     let node = ctx.cluster().workers().iter().find(is_needed)?;
     Some(format!("a store cannot fail over without {node}, which earlier faults may have caused"))
-}
-
-impl Placement {
-    /// Whether replicas can take over from the primaries on these nodes.
-    pub fn can_fail_over(&self, nodes: &[String]) -> bool {
-        self.layout.obstacle(nodes).is_none()
-    }
 }
 
 /// The roles and the nodes of a store's members.
