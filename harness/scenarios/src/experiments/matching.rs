@@ -139,7 +139,8 @@ fn is_same_fraction(one: &Value, other: &Value) -> bool {
     (one.is_f64() || other.is_f64()) && one.as_f64() == other.as_f64()
 }
 
-fn text_of(value: &Value) -> Option<String> {
+/// A string, number or boolean as text.
+pub fn text_of(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(_) | Value::Bool(_) => Some(value.to_string()),

@@ -56,7 +56,8 @@ impl Configuration {
 
     /// The keys of a ConfigMap or Secret that were changed, added or removed between `self` and `now`.
     pub fn changed_keys(&self, now: &Self, object_key: [&str; 3]) -> Vec<String> {
-        changed_data(self.object(object_key), now.object(object_key))
+        let changed = |part: &str| changed_fields("", &self.object(object_key)[part], &now.object(object_key)[part]);
+        ["data", "binaryData", "stringData"].into_iter().flat_map(changed).collect()
     }
 
     /// The Secrets whose data differs between `self` and `now`, each as `Secret db (password)`.
@@ -73,9 +74,4 @@ impl Configuration {
         let [old, new] = [self, now].map(|configuration| &configuration.workload(workload)["spec"]["template"]);
         changed_fields("", old, new)
     }
-}
-
-/// The keys in which two versions of a ConfigMap or Secret differ.
-fn changed_data(old: &Value, new: &Value) -> Vec<String> {
-    ["data", "binaryData", "stringData"].iter().flat_map(|part| changed_fields("", &old[*part], &new[*part])).collect()
 }

@@ -253,11 +253,9 @@ impl Action {
     /// Whether the deployment or its data may be different afterwards.
     pub fn may_change(&self) -> bool {
         match self {
-            Self::Apply(_) | Self::Patch(_) | Self::Scale { .. } | Self::Delete(_) | Self::Exec(_) | Self::Run(_) => {
-                true
-            }
+            Self::Exec(_) | Self::Run(_) => true,
             Self::Http(http) => !["GET", "HEAD", "OPTIONS"].contains(&http.method().as_str()),
-            _ => false,
+            _ => self.changes_objects(),
         }
     }
 

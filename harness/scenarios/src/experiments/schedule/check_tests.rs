@@ -38,13 +38,7 @@ fn problems(experiment: &str) -> String {
         |name: &str| format!("{{name: {name}, kind: StatefulSet, namespace: shop, labels: {{app: {name}}}}}");
     let contract =
         format!("name: a\noverlays: {{a: {{path: a}}}}\nworkloads: [{}, {}]", workload("web"), workload("db"));
-    let contract = crate::systems::parse("system.yaml", &contract).unwrap();
-    match super::parse("test.yaml", experiment) {
-        Ok(entries) => {
-            contract.with_entries("test.yaml", entries).err().map(|problems| problems.to_string()).unwrap_or_default()
-        }
-        Err(problem) => gauntlet_findings::problem::Problems(vec![*problem]).to_string(),
-    }
+    super::testing::problems(&contract, experiment)
 }
 
 #[test]

@@ -31,6 +31,8 @@ mod selector_tests;
 mod set_up;
 mod step;
 mod subject;
+#[cfg(test)]
+pub(super) mod testing;
 pub mod timeline;
 mod timing;
 mod validation;

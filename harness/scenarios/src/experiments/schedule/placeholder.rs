@@ -208,12 +208,8 @@ impl Step {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::experiments::schedule::testing::step;
     use serde_json::json;
-
-    fn step(faults: &str) -> Step {
-        gauntlet_manifests::yaml::parse("step", &format!("faults: [{faults}]")).unwrap()
-    }
 
     #[test]
     fn workloads_take_the_role_and_the_conditions_of_their_placeholder() {

@@ -1,6 +1,6 @@
 //! Combines every kind of fault with every selector.
 
-use super::Step;
+use super::testing::step;
 use gauntlet_faults::Fault;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -60,11 +60,6 @@ const WORKLOADS: [&str; 7] =
     ["web", "$all", "$each", "$each-application", "$replicated", "$workers", "$durable-stores"];
 const NODES: [&str; 7] = ["a", "$all", "$each", "$each-with-quorum", "$busiest", "$busiest-zone", "$other-member"];
 const ROLES: [&str; 6] = ["one", "all", "majority", "primary", "replica", "each"];
-
-fn step(fault: &str) -> Step {
-    gauntlet_manifests::yaml::parse("step", &format!("faults: [{fault}]"))
-        .unwrap_or_else(|error| panic!("{fault}: {error}"))
-}
 
 /// Asserts that the fault is accepted if `reason` is empty, and otherwise refused with that reason.
 fn assert_answer(kind: &str, selector: &str, reason: &str) {

@@ -86,6 +86,8 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
 
 #[cfg(test)]
 mod tests {
+    use crate::experiments::schedule::testing;
+
     #[test]
     fn experiments_of_one_file_must_fit_on_one_cluster() {
         let upgrade = "steps: [{faults: [upgrade]}]";
@@ -101,11 +103,8 @@ mod tests {
             (start, upgrade, "a", "both `atStart` and `upgrade`"),
         ] {
             let overlays = "name: a\noverlays: {a: {path: a, default: true}, b: {path: b}}";
-            let contract = crate::systems::parse("system.yaml", overlays).unwrap();
             let text = format!("{{overlays: [a], {first}}}\n---\n{{overlays: [{overlay}], {second}}}");
-            let entries = super::super::parse("test.yaml", &text).unwrap();
-            let problems = contract.with_entries("test.yaml", entries).err();
-            let problems = problems.map(|problems| problems.to_string()).unwrap_or_default();
+            let problems = testing::problems(overlays, &text);
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{text}: {problems}");
         }
     }

@@ -21,7 +21,7 @@ use std::sync::LazyLock;
 const STEP_KEYS: [&str; 7] = ["faults", "meanwhile", "checks", "services", "recoversWithin", "attempts", "optional"];
 
 /// Faults that may overlap. The system recovers before the next step.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "ExperimentStep")]
 pub struct Step {
@@ -51,15 +51,7 @@ pub struct Step {
 impl Step {
     pub fn new(faults: impl IntoIterator<Item = impl Into<TimedFault>>) -> Self {
         let faults = faults.into_iter().map(|fault| Located::nowhere(fault.into())).collect();
-        Self {
-            faults,
-            meanwhile: vec![],
-            checks: vec![],
-            services: vec![],
-            recovers_within: None,
-            attempts: None,
-            optional: false,
-        }
+        Self { faults, ..Self::default() }
     }
 
     /// The step's only action, if the step has no fault.
@@ -105,7 +97,7 @@ impl<'de> Deserialize<'de> for Step {
         Ok(match value {
             WrittenStep::Faults(step) => step,
             WrittenStep::Action(value) => {
-                Self { meanwhile: vec![Located { value: *value, line, column }], ..Self::new(None::<Fault>) }
+                Self { meanwhile: vec![Located { value: *value, line, column }], ..Self::default() }
             }
         })
     }

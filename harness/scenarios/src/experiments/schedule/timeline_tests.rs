@@ -1,7 +1,7 @@
 //! Tests of the timeline on a fake cluster, with paused time.
 
 use super::*;
-use gauntlet_manifests::yaml;
+use crate::experiments::schedule::testing::step;
 use tokio::time::sleep;
 
 /// A fake cluster. A proof takes 1 s, the proof of a node fault 20 s, and a condition 7 s. No fault has an effect on
@@ -62,8 +62,7 @@ impl Injector for Fake {
 /// Runs the faults and returns a log. `+` is an injection, `-` a healing, and `?` the proof of a healing. For example,
 /// `+1@2` means that fault 1 was injected at second 2.
 async fn play(faults: &str) -> (String, Option<StopReason>) {
-    let step = yaml::parse("step", &format!("faults: [{faults}]")).unwrap();
-    let fake = Fake { step, began: Instant::now(), log: Mutex::default() };
+    let fake = Fake { step: step(faults), began: Instant::now(), log: Mutex::default() };
     let timeline = Timeline::new(&fake.step, &fake);
     let halt = timeline.play().await.unwrap();
     timeline.heal_all().await.unwrap();

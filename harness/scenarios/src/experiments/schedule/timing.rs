@@ -1,6 +1,7 @@
 //! When a fault begins and ends. In YAML, the timing keys share a mapping with the fault: `{crash: db, for: 5s}`.
 
 use gauntlet_faults::Fault;
+use gauntlet_faults::target::Target;
 use gauntlet_findings::duration::HumanDuration;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::value::MapAccessDeserializer;
@@ -84,6 +85,16 @@ impl TimedFault {
     /// The workloads that the fault and its conditions name.
     pub fn workloads(&self) -> Vec<&str> {
         self.fault.workloads().into_iter().chain(self.conditions().filter_map(Condition::workload)).collect()
+    }
+
+    /// The ids in the fault's `same-pod` targets.
+    pub fn same_pods(&self) -> impl Iterator<Item = &String> {
+        self.fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None })
+    }
+
+    /// The ids of the faults to which this fault refers.
+    pub fn references(&self) -> impl Iterator<Item = &String> {
+        self.conditions().filter_map(Condition::fault).chain(self.same_pods())
     }
 
     pub fn has_own_end(&self) -> bool {

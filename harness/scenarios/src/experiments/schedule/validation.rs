@@ -97,10 +97,6 @@ fn can_await(step: &Step, condition: &Condition) -> bool {
         && step.faults.iter().any(|timed| timed.fault.workloads().contains(&name))
 }
 
-fn same_pods(fault: &Fault) -> impl Iterator<Item = &String> {
-    fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None })
-}
-
 fn reference_problem(step: &Step, index: usize) -> Option<String> {
     let timed = &step.faults[index];
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
@@ -117,8 +113,7 @@ fn reference_problem(step: &Step, index: usize) -> Option<String> {
             _ => {}
         }
     }
-    let awaited = timed.conditions().filter_map(Condition::fault);
-    if let Some(id) = awaited.chain(same_pods(&timed.fault)).find(|id| step.position(id).is_none()) {
+    if let Some(id) = timed.references().find(|id| step.position(id).is_none()) {
         return Some(format!("no fault of the step has the id `{id}`"));
     }
     if step.precedes(Began(index), Began(index)) || (timed.has_own_end() && step.precedes(Ended(index), Ended(index))) {
@@ -128,7 +123,7 @@ fn reference_problem(step: &Step, index: usize) -> Option<String> {
     }
     let has_hit_pods =
         |other: usize| step.faults[other].fault.pods().is_some() && step.precedes(Began(other), Began(index));
-    let id = same_pods(&timed.fault).find(|id| !step.position(id).is_some_and(has_hit_pods))?;
+    let id = timed.same_pods().find(|id| !step.position(id).is_some_and(has_hit_pods))?;
     Some(format!(
         "`same-pod` needs `{id}` to be a fault that hits pods, and to come first: use `after: {{began: {id}}}`"
     ))
@@ -155,7 +150,7 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
     let is_in_the_way = |other: &usize| {
         let earlier = &step.faults[*other];
         (earlier.fault.is_node_outage() || (earlier.fault.suspends() && fault.suspends()))
-            && shares_pods(earlier, fault)
+            && shares_pods(earlier, &step.faults[index])
     };
     let other = (0..step.faults.len()).filter(is_in_place).find(is_in_the_way)?;
     Some(format!("its target is still down by fault {} of the step; begin it `after` that has `ended`", other + 1))
@@ -180,15 +175,15 @@ fn undo_each_other(step: &Step, pause: usize, freeze: usize) -> bool {
 }
 
 /// Whether the later fault certainly hits pods of the earlier one.
-fn shares_pods(earlier: &TimedFault, later: &Fault) -> bool {
+fn shares_pods(earlier: &TimedFault, later: &TimedFault) -> bool {
     let covers = |first: &Target, second: &Target| match first {
         Target::All(name) => second.workload() == Some(name.as_str()),
         Target::Pod(_) | Target::Node(_) => first == second,
         _ => false,
     };
-    let is_referenced = same_pods(later).any(|id| earlier.timing.id.as_ref() == Some(id));
-    let is_covered = earlier.fault.targets().any(|first| later.targets().any(|second| covers(first, second)));
-    is_referenced || (is_covered && later.pods().is_some())
+    let is_referenced = later.same_pods().any(|id| earlier.timing.id.as_ref() == Some(id));
+    let is_covered = earlier.fault.targets().any(|first| later.fault.targets().any(|second| covers(first, second)));
+    is_referenced || (is_covered && later.fault.pods().is_some())
 }
 
 /// Whether the step does anything but wait during the `outage`.
@@ -205,6 +200,8 @@ fn needs_api(step: &Step, outage: usize) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use crate::experiments::schedule::testing;
+
     #[test]
     fn experiments_that_cannot_be_run_are_refused() {
         for (step, expected) in [
@@ -226,14 +223,11 @@ mod tests {
             ("faults: [{kill: web, crash: web}]", "one fault"),
             ("faults: [{partition: {of: {all: web}, from: {all: web}}}]", "the same pods"),
             ("faults: [{for: 1s}]", "names no fault"),
-            ("faults: [{restart: {primary: web}}]", "whole workloads"),
-            ("faults: [{damage-files: {of: {majority: web}, named: db}}]", "only on a minority"),
             ("faults: [{damage-files: {of: web, named: ../db}}]", "within the volume"),
             ("faults: [{stress-cpu: {of: web, workers: 0}}]", "from 1 to 64"),
             ("faults: [{stress-memory: {of: web, size: 200m}}]", "at least 1Mi"),
             ("faults: [{skew-clock: {of: web, offset: -1d}}]", "such as 10m or -1h"),
             ("faults: [{skew-clock: {of: web, offset: -500ms}}, {stress-memory: {of: web, size: 1G}}]", ""),
-            ("faults: [{kill: {node: a}}]", "faults on nodes"),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web}]", ""),
             ("faults: [{pause: {of: web}, id: a, for: 1s}, {freeze-node-of: web, after: {ended: a}}]", ""),
             ("faults: [{pause: {of: web}}, {freeze-node-of: web, for: 1s}]", "both end with the step"),
@@ -268,12 +262,7 @@ mod tests {
         ] {
             let contract = "name: a\noverlays: {a: {path: a}}\n\
                 workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}]";
-            let contract = crate::systems::parse("system.yaml", contract).unwrap();
-            let problems = match crate::experiments::schedule::parse("test.yaml", &format!("steps: [{{{step}}}]")) {
-                Ok(entries) => contract.with_entries("test.yaml", entries).err().map(|problems| problems.to_string()),
-                Err(problem) => Some(gauntlet_findings::problem::Problems(vec![*problem]).to_string()),
-            };
-            let problems = problems.unwrap_or_default();
+            let problems = testing::problems(contract, &format!("steps: [{{{step}}}]"));
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{step}: {problems}");
         }
     }

@@ -33,7 +33,7 @@ pub enum Task {
 type Cause = BTreeSet<(String, Vec<String>)>;
 
 /// The state of a search. All times count from the start of the search.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Campaign {
     settings: Settings,
     generator: Generator,
@@ -55,23 +55,12 @@ pub struct Campaign {
 
 impl Campaign {
     pub fn new(settings: Settings) -> Self {
-        Self {
-            settings,
-            generator: Generator::default(),
-            space: SearchSpace::default(),
-            rounds: 0,
-            rounds_without_fault: 0,
-            inquiries: VecDeque::new(),
-            known: BTreeSet::new(),
-            causes: Vec::new(),
-            unconfirmed: vec![],
-            tally: Tally::default(),
-        }
+        Self { settings, ..Self::default() }
     }
 
     /// What the next trial does; `None` if the search is over.
     pub fn task(&self, now: Duration) -> Option<Task> {
-        if self.settings.shrink_for.is_none() && self.tally.has_failed() {
+        if self.settings.shrink_for.is_none() && self.tally.has_failed {
             return None;
         }
         if let Some(inquiry) = self.inquiries.front() {

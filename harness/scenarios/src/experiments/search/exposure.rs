@@ -5,7 +5,6 @@ use super::space::{SearchSpace, may_share_step};
 use super::trial_result::TrialResult;
 use crate::experiments::schedule::Step;
 use gauntlet_faults::Fault;
-use gauntlet_faults::target::Target;
 use gauntlet_recording::FaultRecord;
 use gauntlet_recording::search::Exposure;
 use std::collections::BTreeMap;
@@ -68,10 +67,9 @@ fn times_us(fault: &Fault, record: &FaultRecord) -> Option<Range<u64>> {
 }
 
 fn targets_of<'a>(space: &'a SearchSpace, step: &'a Step, index: usize) -> Vec<&'a str> {
-    let fault = &step.faults[index].fault;
-    let earlier =
-        fault.targets().find_map(|target| if let Target::SamePod(id) = target { step.position(id) } else { None });
-    earlier.map_or_else(|| space.targets_of(fault), |earlier| targets_of(space, step, earlier))
+    let timed = &step.faults[index];
+    let earlier = timed.same_pods().find_map(|id| step.position(id));
+    if let Some(earlier) = earlier { targets_of(space, step, earlier) } else { space.targets_of(&timed.fault) }
 }
 
 /// Counts the faults of one step.
@@ -95,6 +93,7 @@ mod tests {
     use super::*;
     use gauntlet_faults::kinds::crash::Crash;
     use gauntlet_faults::kinds::kill::Kill;
+    use gauntlet_faults::target::Target;
     use gauntlet_recording::Proof;
     use gauntlet_recording::verdict::FaultId;
     use serde_json::json;

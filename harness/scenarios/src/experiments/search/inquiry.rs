@@ -75,7 +75,7 @@ pub struct Inquiry {
 
 impl Inquiry {
     pub fn new(symptom: Symptom, first: TrialResult) -> Self {
-        let mut shrinker = Shrinker::new();
+        let mut shrinker = Shrinker::default();
         let stage = match symptom.severity {
             SymptomSeverity::Final | SymptomSeverity::ExpectedFailure => Stage::Done,
             SymptomSeverity::Proven | SymptomSeverity::Suspected if first.log.steps.len() > 1 => {

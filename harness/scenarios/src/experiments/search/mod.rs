@@ -51,7 +51,8 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::{Capability, Situation};
 use gauntlet_recording::search::Status;
 use gauntlet_recording::{Info, Observations, Verdict};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use parking_lot::Mutex;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 use trial_result::{TrialLog, TrialResult};
 
@@ -92,10 +93,6 @@ impl Search {
         Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The time since the first trial began.
     fn now(&self) -> Duration {
         self.began.get_or_init(Instant::now).elapsed()
@@ -109,12 +106,12 @@ impl Search {
         // Start the clients before surveying the deployment, because some workloads call each other only under load.
         let Some(started) = Box::pin(start_all(ctx, Load::USUAL, vec![])).await? else { return Ok(()) };
         let experiment = RunningExperiment::new(ctx, Load::USUAL, started);
-        let task = self.state().task.clone();
+        let task = self.state.lock().task.clone();
         let (steps, until) = match task {
             Some(Task::Replay(_, replay)) => (replay.steps, Duration::MAX),
             _ => {
                 let space = survey::space(ctx).await?;
-                (self.state().campaign.draw(space, ctx.seed), self.settings.length)
+                (self.state.lock().campaign.draw(space, ctx.seed), self.settings.length)
             }
         };
         let recovery = Box::pin(self.take_steps(&experiment, &steps, until)).await;
@@ -132,7 +129,7 @@ impl Search {
         let ctx = experiment.ctx;
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
-            self.state().log.steps.push(step.clone());
+            self.state.lock().log.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug, steps[..=number].to_vec()))?;
             let within = ctx.overlay_contract().contract.steady_state.within.0;
             let terms = Terms::new(built_in_check::REPLACES.id, situation(number), within);
@@ -142,7 +139,7 @@ impl Search {
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();
             let unready = workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
-            let log = &mut self.state().log;
+            let log = &mut self.state.lock().log;
             log.unready = unready.map(|workload| name_of(ctx, workload)).collect();
             log.injections_us.push(ending.injections_us);
             if !ending.is_healthy_again {
@@ -180,7 +177,7 @@ impl Scenario for Search {
     }
 
     fn leftover<'a>(&'a self, _: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
-        let state = self.state();
+        let state = self.state.lock();
         let reason = match &state.task {
             Some(Task::Replay(_, replay)) if replay.is_fresh => Some("a replay must not depend on earlier faults"),
             _ => None,
@@ -192,13 +189,13 @@ impl Scenario for Search {
 impl Trials for Search {
     fn advance(&self) -> Option<Status> {
         let now = self.now();
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.task = Some(state.campaign.task(now)?);
         Some(state.campaign.status(now))
     }
 
     fn purpose(&self) -> String {
-        match &self.state().task {
+        match &self.state.lock().task {
             Some(Task::Round(number)) => format!("round {number}"),
             Some(Task::Replay(symptom, replay)) => {
                 let faults = plural(replay.steps.iter().map(|step| step.faults.len()).sum(), "fault");
@@ -210,13 +207,13 @@ impl Trials for Search {
     }
 
     fn learn(&self, trial: Trial) -> Vec<Decision> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let trial_result = TrialResult::new(trial, std::mem::take(&mut state.log));
         state.campaign.learn(trial_result, self.now())
     }
 
     fn conclude(&self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations) {
-        self.state().campaign.conclude(error)
+        self.state.lock().campaign.conclude(error)
     }
 }
 

@@ -4,7 +4,7 @@ use gauntlet_recording::shard::Shard;
 use std::time::Duration;
 
 /// What the user has asked for.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub struct Settings {
     /// How long the search lasts. No new round begins after this time.
     pub length: Duration,

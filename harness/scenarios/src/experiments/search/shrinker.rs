@@ -1,6 +1,6 @@
 //! Proposes ever smaller schedules: fewer steps, fewer faults, fewer targets, shorter times. Does no I/O.
 
-use crate::experiments::schedule::{Condition, Step, TimedFault};
+use crate::experiments::schedule::Step;
 use gauntlet_faults::target::Target;
 use gauntlet_findings::duration::HumanDuration;
 use serde_json::json;
@@ -27,7 +27,7 @@ pub struct Candidate {
 }
 
 /// What has been proposed so far.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Shrinker {
     pass: usize,
     /// The candidates that were already proposed, as JSON.
@@ -35,10 +35,6 @@ pub struct Shrinker {
 }
 
 impl Shrinker {
-    pub fn new() -> Self {
-        Self { pass: 0, proposed: BTreeSet::new() }
-    }
-
     /// The next candidate, or `None` if all were proposed. `best` is the smallest schedule that has shown the failure,
     /// and `suspect` is the index of the step that most likely caused it.
     pub fn next(&mut self, best: &[Step], suspect: usize) -> Option<Candidate> {
@@ -101,19 +97,11 @@ fn without_fault(step: &Step, index: usize) -> Step {
 }
 
 fn without_unused_ids(mut step: Step) -> Step {
-    let used: BTreeSet<String> = step.faults.iter().flat_map(|timed| references(timed)).cloned().collect();
+    let used: BTreeSet<String> = step.faults.iter().flat_map(|timed| timed.references()).cloned().collect();
     for timed in &mut step.faults {
         timed.value.timing.id.take_if(|id| !used.contains(id));
     }
     step
-}
-
-/// The ids of the faults to which this fault refers.
-fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
-    let awaited = timed.conditions().filter_map(Condition::fault);
-    awaited.chain(
-        timed.fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None }),
-    )
 }
 
 fn fewer_targets(step: &Step) -> Vec<Step> {
@@ -151,11 +139,7 @@ fn shorter_times(step: &Step) -> Vec<Step> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_manifests::yaml;
-
-    fn step(faults: &str) -> Step {
-        yaml::parse("step", &format!("faults: [{faults}]")).unwrap()
-    }
+    use crate::experiments::schedule::testing::step;
 
     #[test]
     fn the_other_faults_keep_their_moments_and_targets_when_one_is_removed() {
@@ -182,7 +166,7 @@ mod tests {
     #[test]
     fn the_suspected_step_is_tried_alone_first_and_then_with_the_next() {
         let steps = ["{kill: a}", "{kill: b}", "{kill: c}"].map(step);
-        let mut shrinker = Shrinker::new();
+        let mut shrinker = Shrinker::default();
         for expected in [&steps[1..2], &steps[1..], &steps[..2]] {
             assert_eq!(json!(shrinker.next(&steps, 1).unwrap().steps), json!(expected));
         }
@@ -190,6 +174,6 @@ mod tests {
 
     #[test]
     fn one_short_fault_on_one_pod_cannot_be_shrunk() {
-        assert!(Shrinker::new().next(&[step("{crash: a, for: 3s}")], 0).is_none());
+        assert!(Shrinker::default().next(&[step("{crash: a, for: 3s}")], 0).is_none());
     }
 }

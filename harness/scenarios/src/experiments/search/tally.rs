@@ -14,7 +14,7 @@ pub struct Tally {
     /// What the rounds have observed: the healed faults, coverage, metrics, and the latest result for each check,
     /// subject and outcome. Failed and undecided results are left out, because an `Inquiry` replays those.
     seen: Observations,
-    has_failed: bool,
+    pub has_failed: bool,
 }
 
 impl Tally {
@@ -71,10 +71,6 @@ impl Tally {
             Verdict::Inconclusive { .. } => self.seen.errors.push(format!("{name} is inconclusive")),
             Verdict::Passed(_) | Verdict::Skipped { .. } => {}
         }
-    }
-
-    pub fn has_failed(&self) -> bool {
-        self.has_failed
     }
 
     /// The verdict of the whole search. It fails if a reported trial has failed. To pass, it needs a fault that was

@@ -67,7 +67,6 @@ fn what(fault: &Fault) -> String {
         Fault::DrainNodeOf(_) => format!("the node of {pods} is drained"),
         Fault::Restart(_) => format!("a rollout of {} begins", fault.workloads().join(" and ")),
         Fault::StartCronJob(cron_job) => format!("{} starts a Job", cron_job.0),
-        Fault::DamageFiles(files) => format!("bits flip in the files {} of {pods}", files.named),
         Fault::DnsOutage => "DNS is down".to_owned(),
         Fault::Calls(Calls { from, to, are, .. }) => format!("calls from {from} to {to} are {}", calls(*are)),
         other => format!("{} hits {pods}", other.key()),
@@ -100,7 +99,7 @@ fn pods(target: &Target) -> String {
 
 #[cfg(test)]
 mod tests {
-    use gauntlet_manifests::yaml;
+    use crate::experiments::schedule::testing;
 
     #[test]
     fn a_step_is_one_sentence_that_says_while_only_of_faults_that_overlap() {
@@ -119,7 +118,7 @@ mod tests {
                  begins",
             ),
         ] {
-            assert_eq!(super::step(&yaml::parse("step", &format!("faults: [{faults}]")).unwrap()), expected);
+            assert_eq!(super::step(&testing::step(faults)), expected);
         }
     }
 }

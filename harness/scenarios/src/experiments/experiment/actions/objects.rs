@@ -1,6 +1,7 @@
 //! Resolves an object in a test file against the cluster: finds its kind, its namespace, and the objects that it
 //! selects.
 
+use crate::experiments::matching::text_of;
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::{apply, ownership};
 use gauntlet_engine::ScenarioContext;
@@ -115,11 +116,7 @@ fn kind(kinds: &Discovery, name: &str, version: Option<&str>) -> Result<(String,
 /// part of a selector. It is left out here, and is compared after the objects are fetched.
 fn labels(object: &Value) -> String {
     let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
-    let pair = |(key, value): (&String, &Value)| match value {
-        Value::String(text) => Some(format!("{key}={text}")),
-        Value::Number(_) | Value::Bool(_) => Some(format!("{key}={value}")),
-        _ => None,
-    };
+    let pair = |(key, value): (&String, &Value)| Some(format!("{key}={}", text_of(value)?));
     labels.filter_map(pair).collect::<Vec<_>>().join(",")
 }
 
