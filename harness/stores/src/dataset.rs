@@ -86,7 +86,7 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The store refuses.
     pub async fn wipe(&self) -> Result<(), Error> {
-        self.data.wipe(self).await.map_err(|why| self.error("delete the data of", &why))
+        self.run("wipe").await.map(drop).map_err(|why| self.error("delete the data of", &why))
     }
 
     /// Succeeds if every part of the store accepts writes.

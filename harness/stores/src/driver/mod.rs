@@ -30,6 +30,7 @@ pub mod watch;
 pub use members::Members;
 
 use client::{ClientSpec, Connection};
+use credentials::CredentialRules;
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_findings::built_in_check;
@@ -38,22 +39,43 @@ use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::store::{Store, StoreKind};
 use gauntlet_model::contract::store_settings::{Etcd, StoreSettings};
+use gauntlet_model::lint::Needs;
 use replicated::Replicated;
+use restore::Restores;
 use setting::Setting;
 use std::time::Duration;
 use survey::Survey;
 use test_data::TestData;
 
+/// What every kind of store must supply. Callers read it through the methods of [`Driver`] with the same names.
+pub struct Profile<'a> {
+    pub protocol: &'static str,
+    pub model: Model,
+    pub needs: fn(&Container<'_>) -> Option<Needs>,
+    pub restores: &'a dyn Restores,
+    pub credentials: &'a dyn CredentialRules,
+    pub survey: &'a dyn Survey,
+    pub test_data: &'a dyn TestData,
+}
+
 /// One kind of store, with the settings that the contract gives under `kind`.
 pub trait Driver: Send + Sync {
+    fn profile(&self) -> Profile<'_>;
+
     /// The name of this store's module in the agent's `stores` directory.
-    fn protocol(&self) -> &'static str;
+    fn protocol(&self) -> &'static str {
+        self.profile().protocol
+    }
 
     /// How dumps of this store are recognised and restored.
-    fn restores(&self) -> &dyn restore::Restores;
+    fn restores(&self) -> &dyn Restores {
+        self.profile().restores
+    }
 
     /// Which kinds of operations the store's client performs.
-    fn model(&self) -> Model;
+    fn model(&self) -> Model {
+        self.profile().model
+    }
 
     /// The store's image, and the queries that diagnostics send to its members.
     fn kind(&self) -> StoreKind;
@@ -73,9 +95,13 @@ pub trait Driver: Send + Sync {
     /// The configuration of a client.
     fn client(&self, connection: &Connection<'_>) -> ClientSpec;
 
-    fn test_data(&self) -> &dyn TestData;
+    fn test_data(&self) -> &dyn TestData {
+        self.profile().test_data
+    }
 
-    fn credentials(&self) -> &dyn credentials::CredentialRules;
+    fn credentials(&self) -> &dyn CredentialRules {
+        self.profile().credentials
+    }
 
     /// Whether the client follows addresses that servers advertise. If so, the agent's `probe` is given the members'
     /// addresses, and refuses any other.
@@ -90,7 +116,9 @@ pub trait Driver: Send + Sync {
     }
 
     /// How to ask the servers of an inferred store for their roles and peers.
-    fn survey(&self) -> &dyn Survey;
+    fn survey(&self) -> &dyn Survey {
+        self.profile().survey
+    }
 
     /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
     /// acknowledged; `None` if no sync is promised.
@@ -115,7 +143,9 @@ pub trait Driver: Send + Sync {
     }
 
     /// What a server needs from its manifests, for `lint`; `None` unless the container is a server of this kind.
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs>;
+    fn needs(&self, server: &Container<'_>) -> Option<Needs> {
+        (self.profile().needs)(server)
+    }
 
     /// The TCP ports on which other members call this container.
     fn peer_ports(&self, server: &Container<'_>) -> Vec<u16> {

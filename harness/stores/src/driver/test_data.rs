@@ -38,11 +38,6 @@ pub trait TestData: Sync {
         None
     }
 
-    /// Deletes the data with the store's own commands.
-    async fn wipe(&self, agent: &dyn Agent) -> Result<(), String> {
-        agent.run("wipe").await.map(drop)
-    }
-
     /// Checks that every part of the store accepts writes.
     async fn takes_data(&self, agent: &dyn Agent) -> Result<(), String> {
         agent.run("probe").await.map(drop)

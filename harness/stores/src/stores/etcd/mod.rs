@@ -15,17 +15,13 @@ pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
-use crate::driver::restore::Restores;
-use crate::driver::survey::Survey;
 use crate::driver::test_data::{Agent, TestData};
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use answers::EtcdStatus;
 use async_trait::async_trait;
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::Tolerance;
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_model::contract::store_settings::Etcd;
@@ -37,20 +33,16 @@ const STATUS: &[StatusQuery] = &[
 ];
 
 impl Driver for Etcd {
-    fn protocol(&self) -> &'static str {
-        "etcd"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-        needs(server)
-    }
-
-    fn restores(&self) -> &dyn Restores {
-        &restore::Snapshots
-    }
-
-    fn model(&self) -> Model {
-        Model::Revisions
+    fn profile(&self) -> Profile<'_> {
+        Profile {
+            protocol: "etcd",
+            model: Model::Revisions,
+            needs,
+            restores: &restore::Snapshots,
+            credentials: self,
+            survey: self,
+            test_data: self,
+        }
     }
 
     fn kind(&self) -> StoreKind {
@@ -61,18 +53,6 @@ impl Driver for Etcd {
         let endpoints: Vec<String> = connection.endpoints.iter().map(|endpoint| format!("http://{endpoint}")).collect();
         let variables = vec![("ETCD_ENDPOINTS", endpoints.join(","))];
         ClientSpec { variables, password: Some("ETCD_ROOT_PASSWORD"), tls: Some("ETCD"), settings: None }
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        self
-    }
-
-    fn credentials(&self) -> &dyn CredentialRules {
-        self
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
     }
 
     fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {

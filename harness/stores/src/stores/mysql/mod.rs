@@ -10,14 +10,10 @@ pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
-use crate::driver::restore::Restores;
-use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::Tolerance;
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
@@ -27,20 +23,16 @@ use serde_json::json;
 pub const KIND: &str = "MySQL or MariaDB";
 
 impl Driver for Mysql {
-    fn protocol(&self) -> &'static str {
-        "mysql"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-        needs(server)
-    }
-
-    fn restores(&self) -> &dyn Restores {
-        self
-    }
-
-    fn model(&self) -> Model {
-        Model::Writes
+    fn profile(&self) -> Profile<'_> {
+        Profile {
+            protocol: "mysql",
+            model: Model::Writes,
+            needs,
+            restores: self,
+            credentials: self,
+            survey: self,
+            test_data: self,
+        }
     }
 
     fn kind(&self) -> StoreKind {
@@ -70,20 +62,8 @@ impl Driver for Mysql {
         }
     }
 
-    fn credentials(&self) -> &dyn CredentialRules {
-        self
-    }
-
     fn proxy_programs(&self) -> &'static [&'static str] {
         &["proxysql", "maxscale", "mysql-router"]
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        self
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
     }
 
     fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {

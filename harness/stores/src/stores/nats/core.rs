@@ -1,65 +1,37 @@
 //! The driver of a NATS cluster without JetStream. It stores nothing, and delivers a message at most once.
 
 use super::JetStream;
-use super::driver::{STATUS, connection};
+use super::driver::connection;
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
-use crate::driver::restore::Restores;
-use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::{Failover, Persistence, Replicas, Tolerance};
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{Store, StoreKind};
 use gauntlet_model::contract::store_settings::CoreNats;
 use serde_json::json;
 use std::time::Duration;
 
-/// Core NATS reuses the JetStream driver's survey, since only the servers' answers show whether JetStream is enabled.
-static SURVEY: JetStream =
+/// Core NATS reuses parts of the JetStream driver, since only the servers' answers show whether JetStream is enabled.
+static JET_STREAM: JetStream =
     JetStream { servers: 1, stream_replicas: 1, streams: vec![], sync_interval: None, misnamed: vec![] };
 
 impl TestData for CoreNats {}
 
 impl Driver for CoreNats {
-    fn protocol(&self) -> &'static str {
-        "nats"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-        super::needs(server)
-    }
-
-    fn restores(&self) -> &dyn Restores {
-        &super::restore::Snapshots
-    }
-
-    fn model(&self) -> Model {
-        Model::Deliveries
+    fn profile(&self) -> Profile<'_> {
+        Profile { model: Model::Deliveries, test_data: self, ..JET_STREAM.profile() }
     }
 
     fn kind(&self) -> StoreKind {
-        StoreKind { image: "nats", status: STATUS, ..StoreKind::default() }
+        JET_STREAM.kind()
     }
 
     fn client(&self, to: &Connection<'_>) -> ClientSpec {
         // A proxy may send all connections to the same server.
         let servers = if to.is_proxied { 1 } else { self.servers };
         ClientSpec { settings: Some(json!({"subject": to.subject(), "core_servers": servers})), ..connection(to) }
-    }
-
-    fn credentials(&self) -> &dyn CredentialRules {
-        &super::credentials::Rules
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        &SURVEY
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
     }
 
     fn synced_within(&self) -> Option<Duration> {

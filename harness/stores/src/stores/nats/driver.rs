@@ -2,23 +2,18 @@
 
 use super::{DEFAULT_SYNC_INTERVAL, JetStream};
 use crate::driver::client::{CONSUMER, ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::{LOST_QUORUM, Replicated};
-use crate::driver::restore::Restores;
 use crate::driver::setting::{SYNC_INTERVAL, Setting};
-use crate::driver::survey::Survey;
-use crate::driver::test_data::TestData;
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_findings::duration::HumanDuration;
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use serde_json::json;
 use std::time::Duration;
 
-pub(super) const STATUS: &[StatusQuery] = &[
+const STATUS: &[StatusQuery] = &[
     StatusQuery::Http("/varz"),
     StatusQuery::Http("/jsz?streams=true&consumers=true&config=true"),
     StatusQuery::Http("/routez"),
@@ -41,20 +36,16 @@ fn urls(target: &Connection<'_>, endpoints: &[&str]) -> Vec<String> {
 }
 
 impl Driver for JetStream {
-    fn protocol(&self) -> &'static str {
-        "nats"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-        super::needs(server)
-    }
-
-    fn restores(&self) -> &dyn Restores {
-        &super::restore::Snapshots
-    }
-
-    fn model(&self) -> Model {
-        Model::Messages
+    fn profile(&self) -> Profile<'_> {
+        Profile {
+            protocol: "nats",
+            model: Model::Messages,
+            needs: super::needs,
+            restores: &super::restore::Snapshots,
+            credentials: &super::credentials::Rules,
+            survey: self,
+            test_data: self,
+        }
     }
 
     fn kind(&self) -> StoreKind {
@@ -76,18 +67,6 @@ impl Driver for JetStream {
         spec.settings =
             Some(json!({"stream": target.identifier, "subject": subject, "consumer": consumer, "order": order}));
         spec
-    }
-
-    fn credentials(&self) -> &dyn CredentialRules {
-        &super::credentials::Rules
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        self
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
     }
 
     fn synced_within(&self) -> Option<Duration> {

@@ -16,15 +16,11 @@ pub(super) use needs::needs;
 pub(super) use recognition::recognise;
 
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
-use crate::driver::restore::Restores;
-use crate::driver::survey::Survey;
 use crate::driver::test_data::TestData;
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::Tolerance;
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_model::contract::store_settings::Postgres;
@@ -34,20 +30,16 @@ use serde_json::json;
 const POOLERS: &[&str] = &["pgbouncer", "pgpool", "pgcat", "odyssey"];
 
 impl Driver for Postgres {
-    fn protocol(&self) -> &'static str {
-        "postgres"
-    }
-
-    fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-        needs(server)
-    }
-
-    fn restores(&self) -> &dyn Restores {
-        self
-    }
-
-    fn model(&self) -> Model {
-        Model::Transactions
+    fn profile(&self) -> Profile<'_> {
+        Profile {
+            protocol: "postgres",
+            model: Model::Transactions,
+            needs,
+            restores: self,
+            credentials: self,
+            survey: &survey::PostgresSurvey,
+            test_data: self,
+        }
     }
 
     /// The only diagnostic query is for the data directory. Everything else is in the servers' logs, which are
@@ -77,20 +69,8 @@ impl Driver for Postgres {
         }
     }
 
-    fn credentials(&self) -> &dyn CredentialRules {
-        self
-    }
-
     fn proxy_programs(&self) -> &'static [&'static str] {
         POOLERS
-    }
-
-    fn survey(&self) -> &dyn Survey {
-        &survey::PostgresSurvey
-    }
-
-    fn test_data(&self) -> &dyn TestData {
-        self
     }
 
     fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {

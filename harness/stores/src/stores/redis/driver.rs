@@ -3,16 +3,11 @@
 use super::survey::RedisSurvey;
 use super::{Cluster, Sentinel, Single, settings};
 use crate::driver::client::{ClientSpec, Connection};
-use crate::driver::credentials::CredentialRules;
 use crate::driver::replicated::Replicated;
-use crate::driver::restore::Restores;
 use crate::driver::setting::Setting;
-use crate::driver::survey::Survey;
-use crate::driver::test_data::TestData;
-use crate::driver::{Driver, tolerance};
+use crate::driver::{Driver, Profile, tolerance};
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::{Persistence, Share, Tolerance};
-use gauntlet_manifests::container::Container;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::check::Validation;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
@@ -37,36 +32,20 @@ fn kind() -> StoreKind {
 /// The methods of [`Driver`] in which the three kinds do not differ.
 macro_rules! common_methods {
     () => {
-        fn protocol(&self) -> &'static str {
-            "redis"
-        }
-
-        fn needs(&self, server: &Container<'_>) -> Option<gauntlet_model::lint::Needs> {
-            super::needs(server)
-        }
-
-        fn restores(&self) -> &dyn Restores {
-            &super::restore::Snapshots
-        }
-
-        fn model(&self) -> Model {
-            Model::Writes
+        fn profile(&self) -> Profile<'_> {
+            Profile {
+                protocol: "redis",
+                model: Model::Writes,
+                needs: super::needs,
+                restores: &super::restore::Snapshots,
+                credentials: &super::credentials::Rules,
+                survey: &RedisSurvey,
+                test_data: self,
+            }
         }
 
         fn unsaved(&self, status: &str) -> Option<&'static str> {
             status.contains("aof_enabled:0").then_some("it writes no append-only file (INFO has aof_enabled:0)")
-        }
-
-        fn credentials(&self) -> &dyn CredentialRules {
-            &super::credentials::Rules
-        }
-
-        fn survey(&self) -> &dyn Survey {
-            &RedisSurvey
-        }
-
-        fn test_data(&self) -> &dyn TestData {
-            self
         }
 
         fn synced_within(&self) -> Option<Duration> {
