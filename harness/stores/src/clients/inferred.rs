@@ -1,6 +1,7 @@
 //! Supports clients of *inferred* stores, which Gauntlet found in the manifests and which no contract lists. Reads the
 //! servers' current settings from the cluster, and lists the pods that NetworkPolicies must let the clients reach.
 
+use crate::credentials::live_settings;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -10,8 +11,7 @@ use gauntlet_manifests::workload::Workload;
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
-use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
-use kube::api::{Api, ListParams};
+use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -46,16 +46,9 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 /// # Errors
 /// The objects cannot be read from the cluster.
 pub async fn live_manifests(ctx: &LiveContext, store: &Store) -> Result<Vec<Manifest>, Error> {
-    let client = &ctx.access().client;
     let namespace = namespace(ctx.overlay_contract(), store);
     let doing = || format!("cannot read the settings of {namespace}/{}", store.name.value);
-    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
-    let secrets =
-        Api::<Secret>::namespaced(client.clone(), namespace).list(&without_releases).await.with_context(doing)?;
-    let maps = Api::<ConfigMap>::namespaced(client.clone(), namespace)
-        .list(&ListParams::default())
-        .await
-        .with_context(doing)?;
+    let live = live_settings(ctx, namespace).await.with_context(doing)?;
     let mut all = Manifest::rendered(ctx.deployed_objects());
     all.retain(|manifest| manifest.namespace() == namespace && !matches!(manifest.kind(), "Secret" | "ConfigMap"));
     let store_workloads =
@@ -66,8 +59,6 @@ pub async fn live_manifests(ctx: &LiveContext, store: &Store) -> Result<Vec<Mani
     {
         *spec = json!(pod.spec);
     }
-    let live: Vec<_> =
-        secrets.iter().map(|secret| json!(secret)).chain(maps.iter().map(|config_map| json!(config_map))).collect();
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
@@ -90,16 +81,16 @@ pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoi
             let is_server = store.involves(workload.name) || manifests.services(workload).any(is_store_endpoint);
             (is_server && store.is_inferred()) || store.proxies.iter().any(|proxy| proxy.workload == workload.name)
         };
-        targets.extend(in_namespace.filter(is_target).map(|workload| target(&manifests, workload, store.port.value)));
+        targets.extend(in_namespace.filter(is_target).map(|workload| target(&manifests, workload)));
     }
     targets
 }
 
 /// The pods of a workload, as a target to which clients are admitted.
-pub fn target<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, port: u16) -> Endpoint {
+pub fn target<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Endpoint {
     Endpoint {
         namespace: workload.namespace.to_owned(),
-        url: format!("tcp://store-{}:{port}", workload.name),
+        url: format!("tcp://store-{}", workload.name),
         service: format!("store-{}", workload.name),
         labels: manifests.stable_labels(workload),
         ..Endpoint::default()

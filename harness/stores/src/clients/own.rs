@@ -1,6 +1,7 @@
 //! Builds the pod for a client program that the user has written. An init container copies the agent into the user's
 //! container, where the agent starts the user's program.
 
+use super::inferred;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::{agent_pod, apply};
 use gauntlet_findings::Error;
@@ -72,12 +73,6 @@ pub fn targets(ctx: &LiveContext, client: &OwnClient) -> Vec<Endpoint> {
     let manifests = Manifests::new(&all);
     let namespace = namespace(ctx.overlay_contract(), client);
     let named = manifests.workloads.iter().filter(|workload| workload.name == client.workload.value);
-    let targets = named.filter(|workload| workload.namespace == namespace).map(|workload| Endpoint {
-        namespace: namespace.to_owned(),
-        url: format!("tcp://store-{}", workload.name),
-        service: format!("store-{}", workload.name),
-        labels: manifests.stable_labels(workload),
-        ..Endpoint::default()
-    });
-    targets.collect()
+    let in_namespace = named.filter(|workload| workload.namespace == namespace);
+    in_namespace.map(|workload| inferred::target(&manifests, workload)).collect()
 }

@@ -16,6 +16,7 @@ mod sources;
 
 pub use given::Given;
 pub use sources::Sources;
+pub(crate) use sources::live_settings;
 
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::Error;

@@ -190,15 +190,18 @@ async fn live_objects(ctx: &LiveContext) -> Result<Vec<Manifest>, Error> {
     objects.retain(|object| object["kind"] != "Secret" && object["kind"] != "ConfigMap");
     let namespaces: BTreeSet<&str> =
         ctx.overlay_contract().workloads().map(|workload| workload.namespace.as_str()).collect();
-    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     for namespace in namespaces {
-        let doing = || format!("cannot read the settings in {namespace}");
-        let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
-        let maps = Api::<ConfigMap>::namespaced(ctx.access().client.clone(), namespace);
-        objects.extend(secrets.list(&without_releases).await.with_context(doing)?.iter().map(|secret| json!(secret)));
-        objects.extend(
-            maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|config_map| json!(config_map)),
-        );
+        let settings = live_settings(ctx, namespace).await;
+        objects.extend(settings.with_context(|| format!("cannot read the settings in {namespace}"))?);
     }
     Ok(Manifest::rendered(&objects))
+}
+
+/// The Secrets and ConfigMaps that a namespace has now, except Helm's records of releases.
+pub(crate) async fn live_settings(ctx: &LiveContext, namespace: &str) -> Result<Vec<Value>, kube::Error> {
+    let client = &ctx.access().client;
+    let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
+    let secrets = Api::<Secret>::namespaced(client.clone(), namespace).list(&without_releases).await?;
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), namespace).list(&ListParams::default()).await?;
+    Ok(secrets.iter().map(|secret| json!(secret)).chain(maps.iter().map(|config_map| json!(config_map))).collect())
 }

@@ -124,7 +124,7 @@ pub(super) async fn find(
             let found = suggested(&manifests, workload, driver.proxy_programs(), store.port.value, &hosts);
             let ports: Vec<Proxy> = found.into_iter().map(|suggestion| suggestion.proxy).collect();
             if !ports.is_empty() && workload.initial_replicas() > 0 && asked_protocols.insert(driver.protocol()) {
-                admission::admit(ctx, &[], vec![inferred::target(&manifests, workload, store.port.value)]).await?;
+                admission::admit(ctx, &[], vec![inferred::target(&manifests, workload)]).await?;
                 match ask(ctx, store, &primaries, &ports, &mut results).await? {
                     Ok(ports) => reached.extend(ports),
                     Err(answers) => {
