@@ -31,8 +31,9 @@ impl Server {
         address.rsplit_once(':').map_or(address, |(host, _)| host)
     }
 
+    /// The first label of the host name, which is the pod name in a StatefulSet.
     pub fn pod(&self) -> &str {
-        label(self.host())
+        self.host().split('.').next().unwrap_or_default()
     }
 }
 
@@ -128,11 +129,6 @@ impl Peers {
         let server = self.servers.iter().find(|server| server.name.as_deref() == Some(name));
         Member { health, ..Member::new(server.map_or(name, Server::pod), role) }
     }
-}
-
-/// The first label of a host name, which is the pod name in a StatefulSet.
-pub fn label(host: &str) -> &str {
-    host.split('.').next().unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -8,26 +8,20 @@ pub const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 /// The superuser credentials that work in the PostgreSQL, Patroni and Spilo images.
 const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 
-/// The servers of one store.
-#[derive(Clone, Copy)]
-pub struct Servers<'a>(pub Members<'a>);
-
-impl Servers<'_> {
-    /// Runs `sql` in a pod. If a replica's own `cli` fails, tries the primary's, since replicas have the same users.
-    ///
-    /// # Errors
-    /// The query failed.
-    pub async fn query(&self, pod: &str, sql: &str) -> Result<String, String> {
-        let pod_cli = self.0.cli(pod);
-        match self.query_with(pod_cli, pod, sql).await {
-            Err(_) if pod_cli != self.0.store.cli => self.query_with(&self.0.store.cli, pod, sql).await,
-            answer => answer,
-        }
+/// Runs `sql` in a pod. If a replica's own `cli` fails, tries the primary's, since replicas have the same users.
+///
+/// # Errors
+/// The query failed.
+pub async fn query(members: Members<'_>, pod: &str, sql: &str) -> Result<String, String> {
+    let pod_cli = members.cli(pod);
+    match query_with(members, pod_cli, pod, sql).await {
+        Err(_) if pod_cli != members.store.cli => query_with(members, &members.store.cli, pod, sql).await,
+        answer => answer,
     }
+}
 
-    async fn query_with(&self, cli: &[String], pod: &str, sql: &str) -> Result<String, String> {
-        let configured: Vec<&str> = cli.iter().map(String::as_str).collect();
-        let cli = if configured.is_empty() { &PSQL[..] } else { &configured[..] };
-        self.0.query(pod, &[cli, &["-XAtqc", sql]].concat(), ANSWERS_WITHIN).await
-    }
+async fn query_with(members: Members<'_>, cli: &[String], pod: &str, sql: &str) -> Result<String, String> {
+    let configured: Vec<&str> = cli.iter().map(String::as_str).collect();
+    let cli = if configured.is_empty() { &PSQL[..] } else { &configured[..] };
+    members.query(pod, &[cli, &["-XAtqc", sql]].concat(), ANSWERS_WITHIN).await
 }

@@ -1,7 +1,6 @@
 //! The status of a PostgreSQL with replicas, from one query to each server.
 
-use super::Postgres;
-use super::servers::Servers;
+use super::{Postgres, servers};
 use crate::driver::replicated::{Election, Question, Replicated};
 use async_trait::async_trait;
 use futures::future::join_all;
@@ -29,10 +28,9 @@ impl Replicated for Postgres {
     }
 
     async fn status(&self, question: Question<'_>) -> Status {
-        let servers = Servers(question.members);
         let pods = question.members.names();
         let ask = async |pod: &String| {
-            let row = question.unless_lost(pod, servers.query(pod, QUERY)).await;
+            let row = question.unless_lost(pod, servers::query(question.members, pod, QUERY)).await;
             row.and_then(|row| parse(pod, &row)).unwrap_or_else(|why| (Member::silent(pod, why), None))
         };
         let (members, confirmations): (Vec<_>, Vec<_>) = join_all(pods.iter().map(ask)).await.into_iter().unzip();

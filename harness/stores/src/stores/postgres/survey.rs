@@ -2,7 +2,7 @@
 //! chooses the primary.
 
 use super::recognition::managed_failover;
-use super::servers::Servers;
+use super::servers;
 use crate::confirmed::Unusable;
 use crate::driver::Members;
 use crate::driver::survey::{Answer, Group, Role, Shape, Survey};
@@ -41,7 +41,7 @@ impl Survey for PostgresSurvey {
     /// shell. If neither works, the server is assumed to be a primary, and must then accept a write.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let name = pod.name_any();
-        let query_output = Servers(members).query(&name, QUERY).await;
+        let query_output = servers::query(members, &name, QUERY).await;
         let script_output = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;
         let has_answered = query_output.is_ok();
         let printed: Vec<String> = query_output.into_iter().chain(script_output).collect();

@@ -24,11 +24,10 @@ impl Replicated for Cluster {
     }
 
     async fn status(&self, question: Question<'_>) -> Status {
-        let nodes = Nodes(question.members);
         let pods = question.members.names();
         let answers = join_all(pods.iter().map(|pod| ask(question, pod))).await;
         let size = self.replicas_per_primary as usize + 1;
-        let mut status = from_answers(&answers, size, |node| nodes.pod_of(node));
+        let mut status = from_answers(&answers, size, |node| question.members.pod_at(&node.address));
         match question.detail {
             Detail::Full if status.error.is_none() => {
                 status.settings = live_settings(self, question.members, status.primaries().first()).await;

@@ -1,6 +1,6 @@
 //! Queries each server of a Redis individually, since each has only its own view of the others.
 
-use super::topology::{Node, Topology};
+use super::topology::Topology;
 use crate::driver::Members;
 use gauntlet_recording::status::{Health, Member, Position, Role};
 use std::time::Duration;
@@ -22,11 +22,9 @@ impl Nodes<'_> {
     /// # Errors
     /// The node does not respond.
     pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, String> {
-        self.0.query(pod, &self.command(pod, question), ANSWERS_WITHIN).await
-    }
-
-    fn command<'b>(&'b self, pod: &str, args: &[&'b str]) -> Vec<&'b str> {
-        self.0.cli(pod).iter().map(String::as_str).chain(args.iter().copied()).collect()
+        let mut command: Vec<&str> = self.0.cli(pod).iter().map(String::as_str).collect();
+        command.extend(question);
+        self.0.query(pod, &command, ANSWERS_WITHIN).await
     }
 
     /// One node's view of its cluster.
@@ -35,11 +33,6 @@ impl Nodes<'_> {
     /// The node does not answer.
     pub async fn view(&self, pod: &str) -> Result<Topology, String> {
         Topology::parse(&self.query(pod, &["CLUSTER", "NODES"]).await?)
-    }
-
-    /// The pod of a node, found by its address.
-    pub fn pod_of(&self, node: &Node) -> Option<String> {
-        self.0.pod_at(&node.address)
     }
 
     /// The live value of a setting; `None` if the node does not return it, for example because `CONFIG` is disabled.
