@@ -5,7 +5,7 @@
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
 use gauntlet_checks::answers::{Answers, LATE_US};
-use gauntlet_checks::input::{self, LoadClient, LoadControl};
+use gauntlet_checks::input::{LoadClient, LoadControl};
 use gauntlet_checks::jobs_done::JobsDone;
 use gauntlet_checks::judge::JOBS_DONE;
 pub use gauntlet_checks::kinds::SERVICE_ANSWERS;
@@ -15,7 +15,6 @@ use gauntlet_engine::InspectionContext;
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::finding::RequestFailed;
 use gauntlet_findings::{Finding, Outcome, built_in_check, findings};
-use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::checkers::jobs::{JobsNotDone, not_done};
 use gauntlet_histories::history::{Attempt, OperationGroup};
 use gauntlet_manifests::endpoint::Endpoint;
@@ -72,36 +71,6 @@ pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
             ctx.record(if result.finding.is::<RequestFailed>() { ctx.unless_starved(result) } else { result });
         }
     }
-}
-
-/// A window in which a client had to be served.
-pub struct Served<'a> {
-    pub client: &'a str,
-    /// The groups of operations that count. `None` means all operations.
-    pub groups: Option<Vec<OperationGroup>>,
-    pub window: TimeWindow,
-    pub limit: Duration,
-    /// The metric that records the longest unavailability.
-    pub metric: Option<&'a str>,
-}
-
-/// Checks that the longest time in which a client had no successful operation is within the limit.
-pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, served: Served<'_>) {
-    let is_pipeline = ctx.overlay_contract().pipelines().any(|pipeline| pipeline.name.value == served.client);
-    let stores = ctx.overlay_contract().stores().map(|store| store.name.value.clone());
-    let input = input::Unavailability {
-        check,
-        client: served.client.to_owned(),
-        proxy: None,
-        groups: served.groups,
-        window: served.window,
-        tolerated: vec![],
-        limit_us: micros(served.limit),
-        metric: served.metric.map(str::to_owned),
-        pods: ctx.pod_addresses(),
-        depends_on: if is_pipeline { stores.collect() } else { vec![] },
-    };
-    histories.check(ctx, input);
 }
 
 /// Evaluates the control. The control is clean if, before the first fault, the clients saw no problem that could be

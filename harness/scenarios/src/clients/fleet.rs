@@ -26,9 +26,10 @@ use gauntlet_recording::status::Status;
 use gauntlet_recording::{CheckResult, Subject, check_kinds};
 use k8s_openapi::api::core::v1::Service;
 use kube::api::Api;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 check_kinds! {
@@ -201,7 +202,7 @@ impl<'a> Fleet<'a> {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// The clients that were started and have not been dismissed.
@@ -503,25 +504,16 @@ impl<'a> Fleet<'a> {
     /// A history could not be fetched.
     pub async fn finish_without_series(self) -> Result<Histories, Error> {
         self.send_to_all("stop").await?;
-        let histories = self.so_far("all").await?;
+        let histories = self.so_far(|_| true, "all").await?;
         self.close().await.map(|()| histories)
     }
 
-    /// Fetches the histories so far, while the clients keep running. They are saved in the scenario's directory, in
-    /// files whose names include `part`.
+    /// Fetches the histories so far of the clients whose names match `is_wanted`, while the clients keep running. They
+    /// are saved in the scenario's directory, in files whose names include `part`.
     ///
     /// # Errors
     /// A history could not be fetched.
-    pub async fn so_far(&self, part: &str) -> Result<Histories, Error> {
-        self.so_far_of(|_| true, part).await
-    }
-
-    /// Like [`Fleet::so_far`], for the clients whose names match `is_wanted`.
-    pub(super) async fn so_far_of(
-        &self,
-        is_wanted: impl Fn(&str) -> bool + Send,
-        part: &str,
-    ) -> Result<Histories, Error> {
+    pub(super) async fn so_far(&self, is_wanted: impl Fn(&str) -> bool + Send, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
         let mut clients = self.clients();
         clients.retain(|client| is_wanted(client.name()));

@@ -17,8 +17,8 @@ use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::objective::Pipeline;
 use gauntlet_recording::{Check, Subject, check_kinds};
+use parking_lot::Mutex;
 use serde_json::Value;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
@@ -121,7 +121,7 @@ impl<'a> Fleet<'a> {
         let mut recoveries = join_all(waits).await;
         recoveries.retain(|recovery| self.client(&recovery.client).is_some());
         let is_any_behind = recoveries.iter().any(|recovery| recovery.behind().is_ok_and(|groups| !groups.is_empty()));
-        let histories_so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
+        let histories_so_far = if is_any_behind { Some(self.so_far(|_| true, "recovery").await?) } else { None };
         let mut recovered = Vec::new();
         for recovery in recoveries {
             recovered.extend(is_served(&recovery, &[]).then(|| recovery.client.clone()));
@@ -155,14 +155,14 @@ impl<'a> Fleet<'a> {
             if self.client(name).is_none() {
                 return Ok(());
             }
-            let mut recovery = recovery.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut recovery = recovery.lock();
             recovery.readings.push(Reading { after_us: micros(began.elapsed()), tallies });
             let behind: Vec<String> = recovery.behind()?.iter().map(ToString::to_string).collect();
             if is_served(&recovery, ignored) { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
         // A timeout is not an error here, since the readings show which operations still failed.
         let _ = self.ctx.poll_until(&format!("the client of {name} to recover"), within, poll).await;
-        recovery.into_inner().unwrap_or_else(PoisonError::into_inner)
+        recovery.into_inner()
     }
 }
 

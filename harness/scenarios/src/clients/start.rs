@@ -170,7 +170,7 @@ async fn request_without_fault<'a>(
     fleet.add(writers.to_vec()).await?;
     fleet.await_more_than(&Successes::new(), |name| name == SERVICES, SERVED, SERVED_WITHIN).await?.ok();
     fleet.note_unreliable().await?;
-    let histories = fleet.so_far_of(|name| name == SERVICES, "control").await?;
+    let histories = fleet.so_far(|name| name == SERVICES, "control").await?;
     Ok((fleet, histories))
 }
 
@@ -184,7 +184,7 @@ async fn add_writers<'a>(
     writers: Vec<Client<'a>>,
 ) -> Result<Control, Error> {
     let read_back_problem =
-        ctx.read_back_once(names(&writers), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
+        ctx.read_back_once(names(&writers), Box::pin(read_back(ctx, load, writers.clone()))).await?;
     fleet.add(writers).await?;
     let within = progress_timeout(ctx);
     let stretch = fleet.await_more_than(&Successes::new(), |name| name != SERVICES, MIN_SUCCESSES, within).await?;
@@ -210,13 +210,8 @@ fn progress_timeout(ctx: &InspectionContext) -> Duration {
     MIN_SUCCESSES_WITHIN + ctx.overlay_contract().records().map(time_needed).max().unwrap_or_default()
 }
 
-async fn read_back<'a>(
-    ctx: &'a InspectionContext,
-    part: &str,
-    load: Load,
-    writers: Vec<Client<'a>>,
-) -> Result<Control, Error> {
-    let fleet = Fleet::writing(ctx, part, load, writers).await?;
+async fn read_back<'a>(ctx: &'a InspectionContext, load: Load, writers: Vec<Client<'a>>) -> Result<Control, Error> {
+    let fleet = Fleet::writing(ctx, "control", load, writers).await?;
     let made_progress = fleet.progress(MIN_SUCCESSES, progress_timeout(ctx)).await?;
     let histories = fleet.finish().await?;
     let control = match made_progress {
