@@ -1,4 +1,4 @@
-//! Store-specific behavior of the agent's test dataset commands: `fill`, `dump`, `wipe` and `probe`.
+//! Store-specific behavior of the agent's test dataset commands: `fill`, `dump` and `probe`.
 
 use super::members::Members;
 use async_trait::async_trait;
