@@ -5,7 +5,8 @@ use super::reader::Judge;
 use super::recording::Effect;
 use super::terms::Terms;
 
-/// A part of the recording that is costly to sample, and is therefore sampled only where a check reads it.
+/// What a check needs beyond the samples that are always taken: the status of stores more often or in more detail, or a
+/// probe that would disturb other experiments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
     /// The status of the stores.

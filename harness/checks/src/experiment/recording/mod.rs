@@ -3,14 +3,17 @@
 //!
 //! - `cluster`: the states of pods and nodes
 //! - `faults`: what each fault has hit, and when
+//! - `logs`: what containers have logged
 //! - `observed`: what samplers and actions have found in one interval
 
 mod cluster;
 mod faults;
+mod logs;
 mod observed;
 
 pub use cluster::{ClusterState, PodState, WorkloadState};
 pub use faults::{Call, Effect, InjectedFault};
+pub use logs::Log;
 pub use observed::{
     Caller, DirectPod, EvictionAnswer, EvictionSample, ForcedPod, Listing, Login, Observed, PowerLoss, ReleaseChanges,
     Renewal, Server, StoreOnDisk, Terminations,
@@ -19,6 +22,7 @@ pub use observed::{
 use super::terms::Terms;
 use crate::disruption::DrainStart;
 use gauntlet_histories::checkers::dns::PodAddress;
+use gauntlet_model::connections::Graph;
 use gauntlet_recording::status::Sample;
 use std::collections::BTreeMap;
 
@@ -29,6 +33,10 @@ pub struct Recording {
     pub cluster: Vec<ClusterState>,
     /// The status of each store, by its name.
     pub stores: BTreeMap<String, Vec<Sample>>,
+    /// The calls that pods have tried since the scenario began, after each change.
+    pub calls: Vec<(u64, Graph)>,
+    /// The logs, by the uid of a pod and the name of its container.
+    pub logs: BTreeMap<(String, String), Log>,
     /// The faults, in the order of their injection.
     pub faults: Vec<InjectedFault>,
     /// When each drain, or other series of evictions, began.

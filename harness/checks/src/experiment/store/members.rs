@@ -143,8 +143,8 @@ pub fn stores_have_one_primary(reader: &Reader<'_>, answer: &mut Answer) -> Judg
     let recovery = reader.recovery()?;
     let spent_us = if recovery.has_recovered { 0 } else { recovery.at_us - reader.healed_us() };
     let within = IN_SYNC_WITHIN.saturating_sub(Duration::from_micros(spent_us));
-    let is_sampled = |store: &&StoreFacts| store.has_primary() && !reader.recording.samples(&store.name).is_empty();
-    for store in reader.facts.stores.iter().filter(is_sampled) {
+    let is_subject = |store: &&StoreFacts| reader.facts.subject.as_ref().is_none_or(|name| *name == store.name);
+    for store in reader.facts.stores.iter().filter(is_subject).filter(|store| store.has_primary()) {
         let check = reader.situated(ONE_PRIMARY, HAS_ONE_PRIMARY.id).about(Subject::store(&store.name));
         let expected = expect(check, Condition::OnePrimary { throughout: false }, recovery.at_us, within);
         Watched::new(reader, store).require(expected, answer)?;

@@ -2,7 +2,7 @@
 
 use super::run::Run;
 use super::running::RunningExperiment;
-use super::{placeholders, preconditions, subject};
+use super::{placeholders, preconditions, samplers, subject};
 use crate::clients::{Client, Load, Started, start_all};
 use crate::experiments::drain::floor::{self, Floor};
 use crate::experiments::replacement::configuration::Configuration;
@@ -148,7 +148,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     }
     let run = Run { experiment: &experiment, entry: &subject::pinned_to(store, entry), promise, store: members };
     let take = async { Ok(preconditions::with_clients(&experiment, entry).await? && run.take_all(steps).await?) };
-    let recovery = experiment.recorder.beside(take.boxed()).await;
+    let recovery = samplers::throughout(&experiment, take.boxed()).await;
     let is_steady = matches!(recovery, Ok(true));
     experiment.finish(recovery).await?;
     if is_steady && entry.uninstalls() { helm::uninstalls(ctx).await } else { Ok(()) }

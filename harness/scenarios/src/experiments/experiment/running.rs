@@ -18,7 +18,8 @@ use gauntlet_findings::Error;
 use gauntlet_recording::Control;
 use gauntlet_recording::event::Phase;
 use gauntlet_stores::clients::{inferred, pods};
-use std::collections::BTreeSet;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What the steps of an experiment share.
 pub struct RunningExperiment<'a> {
@@ -35,6 +36,8 @@ pub struct RunningExperiment<'a> {
     pub file: String,
     /// The records needed to revert the changes that the experiment's actions make.
     pub(super) reversals: Reversals,
+    /// How many intervals sample each store at the full rate now.
+    pub(super) followed: Mutex<BTreeMap<String, i32>>,
     inventories: Inventories<'a>,
     /// The number of faults of earlier experiments in the same scenario.
     earlier_faults: usize,
@@ -52,6 +55,7 @@ impl<'a> RunningExperiment<'a> {
             configuration: None,
             file: String::new(),
             reversals: Reversals::default(),
+            followed: Mutex::default(),
             inventories,
             earlier_faults: ctx.fault_intervals().len(),
         }

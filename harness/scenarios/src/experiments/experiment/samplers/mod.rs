@@ -1,6 +1,8 @@
-//! Samplers write to the recording what the watch of the cluster does not show. They run beside an interval. They may
-//! delay its first fault until they have a baseline, but have no say in when a fault ends.
+//! Samplers write to the recording what the watch of the cluster does not show. Those of an interval may delay its
+//! first fault until they have a baseline, but have no say in when a fault ends.
 //!
+//! - `throughout`: what every experiment samples all the time
+
 //! - `stores`: the status of stores; `pods`: restarts, evictions and files; `terminations`: how pods end
 //! - [`disks`]: what a power loss has cost; `releases`: settings, logins and data; `certificates`: what servers present
 
@@ -10,6 +12,7 @@ mod pods;
 mod releases;
 mod stores;
 mod terminations;
+mod throughout;
 
 use super::stage::Stage;
 use crate::experiments::schedule::Step;
@@ -22,6 +25,8 @@ use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
+
+pub(super) use throughout::throughout;
 
 /// The pause between two samples.
 const PAUSE: Duration = Duration::from_millis(700);
