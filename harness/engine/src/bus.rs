@@ -2,10 +2,10 @@
 //! Events are redacted here, before any consumer sees them.
 
 use gauntlet_cluster::clock::now_us;
-use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
+use gauntlet_findings::{Error, Finding};
 use gauntlet_recording::Redactor;
-use gauntlet_recording::event::{self, Consumer, Event, Record};
+use gauntlet_recording::event::{self, Consumer, Event, Record, Stage};
 use gauntlet_recording::migration::Format;
 use std::fs::File;
 use std::io::Write;
@@ -22,12 +22,30 @@ enum Message {
 #[derive(Clone)]
 pub struct Emitter {
     sender: Sender<Message>,
+    /// The scenario to which notes and progress belong. `None` stands for the whole run.
+    pub(crate) scenario: Option<String>,
 }
 
 impl Emitter {
     /// An emitter whose events go nowhere.
     pub(crate) fn muted() -> Self {
-        Self { sender: channel().0 }
+        Self { sender: channel().0, scenario: None }
+    }
+
+    pub(crate) fn for_scenario(&self, scenario: Option<String>) -> Self {
+        Self { sender: self.sender.clone(), scenario }
+    }
+
+    pub(crate) fn note(&self, text: impl Into<String>) {
+        self.emit(Event::Note { scenario: self.scenario.clone(), text: text.into() });
+    }
+
+    pub(crate) fn remark(&self, remark: impl Into<Finding>) {
+        self.emit(Event::Remark { remark: remark.into() });
+    }
+
+    pub(crate) fn error(&self, stage: Stage, error: &Error) {
+        self.emit(Event::Error { stage, message: error.message.clone(), hints: error.hints.clone() });
     }
 
     pub fn emit(&self, event: Event) {
@@ -60,7 +78,7 @@ impl Bus {
             .name("events".to_owned())
             .spawn(move || consume(&receiver, &redactor, file, &name, consumers))
             .with_context(|| "cannot start the event thread")?;
-        Ok(Self { emitter: Emitter { sender }, thread })
+        Ok(Self { emitter: Emitter { sender, scenario: None }, thread })
     }
 
     pub fn emitter(&self) -> Emitter {

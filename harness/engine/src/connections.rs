@@ -95,11 +95,13 @@ impl Connections {
 
     /// Discards the calls observed so far, so that they are not attributed to the next scenario.
     pub async fn forget(&self) {
-        self.cluster.forget_activity().await.unwrap_or_else(|error| self.note(&error));
+        self.cluster.forget_activity().await.unwrap_or_else(|error| self.emitter.note(error.to_string()));
     }
 
+    /// An error is only noted, since no verdict depends on the graph.
     async fn edges(&self) -> Vec<Edge> {
-        self.observed().await.inspect_err(|error| self.note(error)).unwrap_or_default().edges().to_vec()
+        let observed = self.observed().await.inspect_err(|error| self.emitter.note(error.to_string()));
+        observed.unwrap_or_default().edges().to_vec()
     }
 
     fn explain(&self, edges: &[Edge]) {
@@ -108,17 +110,12 @@ impl Connections {
                 .iter()
                 .map(|obstacle| FailedCall { caller: edge.from.to_string(), obstacle: obstacle.clone() })
         });
-        calls.take(MAX_LISTED_CALLS).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
+        calls.take(MAX_LISTED_CALLS).for_each(|call| self.emitter.remark(call));
         let unresolved = edges.iter().filter(|edge| edge.obstacles.iter().any(Finding::is::<connections::NotResolved>));
         // A name with two labels, such as `db.shpo`, is more likely a Service with a wrong namespace than a host.
         let mut hosts = unresolved.map(|edge| edge.to.name.clone()).filter(|host| host.matches('.').count() > 1);
         if let Some(host) = hosts.find(|host| replacement::is_outside(host)) {
-            self.emitter.emit(Event::Remark { remark: Replaceable { host }.into() });
+            self.emitter.remark(Replaceable { host });
         }
-    }
-
-    /// Reports an error without failing anything, since no verdict depends on the graph.
-    fn note(&self, error: &Error) {
-        self.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
     }
 }

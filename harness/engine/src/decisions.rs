@@ -1,7 +1,6 @@
 //! Reports or discards each of a scenario's [trials](crate::trials), as the scenario decides. A trial is one of the
 //! experiments that a scenario such as a search runs.
 
-use crate::directory::Directory;
 use crate::plan::Planned;
 use crate::shared::Shared;
 use crate::trials::{Decision, Trial, Trials};
@@ -21,9 +20,7 @@ pub(crate) fn hand_over(shared: &Shared, planned: &Planned, trials: &dyn Trials,
 pub(crate) fn carry_out(shared: &Shared, planned: &Planned, decision: Decision) {
     match decision {
         Decision::Discard(scenario) => {
-            shared.collector.discard(&Directory::diagnostics(&scenario));
-            // The directory does not exist if the deployment did not start.
-            let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
+            shared.discard_files(&scenario);
             shared.emitter.emit(Event::TrialDiscarded { scenario });
         }
         Decision::Report { trial, schedule } => report(shared, planned, *trial, schedule),

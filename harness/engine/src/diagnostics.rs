@@ -2,7 +2,6 @@
 
 use crate::bus::Emitter;
 use crate::excerpt;
-use crate::stages::Stages;
 use crate::system::System;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -43,31 +42,22 @@ pub struct Collector {
     confirmed: Arc<OnceCell<Confirmed>>,
 }
 
-/// The destination and limits of one collection.
-pub struct Target<'a> {
-    /// Relative to the run's directory.
-    pub directory: &'a Path,
-    pub scenario: Option<&'a str>,
-    pub bounds: Bounds,
-}
-
 impl Collector {
-    /// A collector that writes to a run's directory.
-    pub fn new(emitter: Emitter, redactor: Redactor, system: System, directory: PathBuf) -> Self {
-        let versions = BTreeMap::new();
-        let confirmed = Arc::default();
-        Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed }
+    /// A collector that writes to a run's directory. The diagnostics list the `versions` of programs.
+    pub fn new(
+        emitter: Emitter,
+        redactor: Redactor,
+        system: System,
+        directory: PathBuf,
+        versions: BTreeMap<String, String>,
+    ) -> Self {
+        Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed: Arc::default() }
     }
 
     /// Returns a copy of the collector for one cluster. Once `confirmed` is set, the copy queries the stores in it,
     /// using the credentials that were found for them.
     pub(crate) fn with_stores(&self, confirmed: &Arc<OnceCell<Confirmed>>) -> Self {
         Self { confirmed: confirmed.clone(), ..self.clone() }
-    }
-
-    /// Sets the program versions to include in diagnostics.
-    pub fn with_versions(self, versions: BTreeMap<String, String>) -> Self {
-        Self { versions, ..self }
     }
 
     pub fn redactor(&self) -> &Redactor {
@@ -85,18 +75,18 @@ impl Collector {
     }
 
     /// Collects diagnostics and returns the number of bytes written. Missing data and other errors become notes:
-    /// diagnostics never change a verdict.
+    /// diagnostics never change a verdict. `directory` is relative to the run's directory.
     ///
     /// The future is boxed so that it is known to be `Send`. Scenarios need that, because they await it when they heal
     /// a fault.
-    pub fn collect<'a>(&'a self, cluster: &'a dyn Cluster, target: Target<'a>) -> BoxFuture<'a, usize> {
-        self.collected(cluster, target).boxed()
-    }
-
-    async fn collected(&self, cluster: &dyn Cluster, target: Target<'_>) -> usize {
-        let Target { directory, scenario, bounds } = target;
-        let stages = Stages { emitter: &self.emitter };
-        let work = async {
+    pub fn collect<'a>(
+        &'a self,
+        cluster: &'a dyn Cluster,
+        directory: &'a Path,
+        scenario: Option<&'a str>,
+        bounds: Bounds,
+    ) -> BoxFuture<'a, usize> {
+        let work = async move {
             let Some(deployment) = self.system.overlay_contract() else {
                 return Err(Error::harness("no such overlay"));
             };
@@ -126,8 +116,9 @@ impl Collector {
             self.report(directory, scenario, &problems);
             Ok(collected.bytes)
         };
+        let detail = directory.display().to_string();
         // `stage` reports any error as an event, so the error can be dropped here.
-        stages.stage(Stage::Diagnostics, directory.display().to_string(), work).await.unwrap_or(0)
+        async move { self.emitter.stage(Stage::Diagnostics, detail, work).await.unwrap_or(0) }.boxed()
     }
 
     /// Saves the deployed system: the contract, the objects as applied, and the list of the system's files.
@@ -169,8 +160,7 @@ impl Collector {
             self.emitter.emit(Event::DiagnosticsCollected { scenario: scenario.clone(), file });
         }
         for problem in by_reason(problems) {
-            let text = format!("diagnostics are incomplete: {problem}");
-            self.emitter.emit(Event::Note { scenario: scenario.clone(), text });
+            self.emitter.for_scenario(scenario.clone()).note(format!("diagnostics are incomplete: {problem}"));
         }
     }
 }

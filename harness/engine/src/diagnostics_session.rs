@@ -1,7 +1,7 @@
 //! Collects the diagnostics of one scenario: during a fault, after the scenario, and (for logs) just before a pod is
 //! deleted. All of these share one size limit.
 
-use crate::diagnostics::{Collector, Target};
+use crate::diagnostics::Collector;
 use crate::directory::Directory;
 use gauntlet_cluster::diagnostics::{Bounds, discard_logs, keep_logs};
 use gauntlet_cluster::{Access, Cluster};
@@ -23,12 +23,8 @@ pub(crate) struct DiagnosticsSession {
     scenario: String,
     directory: PathBuf,
     collector: Collector,
-    state: Mutex<State>,
-}
-
-struct State {
-    reasons: Reasons,
-    budget: ByteBudget,
+    reasons: Mutex<Reasons>,
+    budget: Mutex<ByteBudget>,
 }
 
 /// The number of bytes that the remaining collections may write in total.
@@ -70,19 +66,19 @@ impl Reasons {
 
 impl DiagnosticsSession {
     pub fn new(scenario: &str, collector: Collector) -> Self {
-        let state = State { reasons: Reasons::default(), budget: ByteBudget(collector.bounds().all) };
+        let budget = Mutex::new(ByteBudget(collector.bounds().all));
         let directory = Directory::diagnostics(scenario);
-        Self { scenario: scenario.to_owned(), directory, collector, state: Mutex::new(state) }
+        Self { scenario: scenario.to_owned(), directory, collector, reasons: Mutex::default(), budget }
     }
 
     /// Marks a suspected failure, so that diagnostics are collected before the next fault is healed.
     pub fn suspect(&self) {
-        self.state.lock().reasons.suspicion = true;
+        self.reasons.lock().suspicion = true;
     }
 
     /// Collects diagnostics before a fault is healed, if a collection is due.
     pub async fn before_healing(&self, cluster: &dyn Cluster) {
-        let part = self.state.lock().reasons.take();
+        let part = self.reasons.lock().take();
         if let Some(part) = part {
             self.during(cluster, &part).await;
         }
@@ -90,7 +86,7 @@ impl DiagnosticsSession {
 
     /// Collects diagnostics when the scenario aborts with a fault still active.
     pub async fn collect_on_abort(&self, cluster: &dyn Cluster) {
-        let part = self.state.lock().reasons.next();
+        let part = self.reasons.lock().next();
         self.during(cluster, &part).await;
     }
 
@@ -110,18 +106,13 @@ impl DiagnosticsSession {
     }
 
     async fn collect(&self, cluster: &dyn Cluster, directory: &Path, bounds: Bounds) {
-        let target = Target { directory, scenario: Some(&self.scenario), bounds };
-        let taken = self.collector.collect(cluster, target).await;
-        self.took(taken);
+        let taken = self.collector.collect(cluster, directory, Some(&self.scenario), bounds).await;
+        self.budget.lock().take(taken);
     }
 
     /// Bounds for `1 / part` of the remaining budget.
     fn bounds(&self, part: usize) -> Bounds {
-        self.state.lock().budget.bounds(self.collector.bounds(), part)
-    }
-
-    fn took(&self, bytes: usize) {
-        self.state.lock().budget.take(bytes);
+        self.budget.lock().bounds(self.collector.bounds(), part)
     }
 
     /// Saves the logs of a pod that is about to be deleted.
@@ -132,7 +123,7 @@ impl DiagnosticsSession {
         let taken =
             tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &directory, self.collector.redactor(), budget))
                 .await;
-        self.took(taken.unwrap_or(0));
+        self.budget.lock().take(taken.unwrap_or(0));
     }
 
     /// After a successful scenario, removes the logs of deleted pods, which were saved in case it failed. Returns the
@@ -143,7 +134,7 @@ impl DiagnosticsSession {
         let _ = std::fs::remove_dir_all(directory.join(DELETED_POD_LOGS));
         let _ = std::fs::remove_dir(directory.join("logs"));
         let _ = std::fs::remove_dir(&directory);
-        (self.state.lock().reasons.collected > 0).then(|| self.directory.display().to_string())
+        (self.reasons.lock().collected > 0).then(|| self.directory.display().to_string())
     }
 }
 

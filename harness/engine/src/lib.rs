@@ -14,7 +14,7 @@
 //! - [`directory`]: the run's directory of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to; `updates`: what an upgrade deletes
-//! - [`setup`]: deploys an overlay and waits for its steady state
+//! - `setup`: deploys an overlay and waits for its steady state
 //! - `controllers`: waiting for the workloads that controllers create
 //! - [`phases`]: the order of applying objects; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
@@ -79,7 +79,7 @@ mod reuse;
 mod rollout;
 pub mod run;
 pub mod scenario;
-pub mod setup;
+mod setup;
 mod shared;
 mod spread;
 mod stages;

@@ -79,6 +79,16 @@ impl Planned {
             .map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
     }
 
+    /// The capabilities that the scenario uses on the deployment, including optional ones.
+    fn needs(&self, deployment: OverlayContract<'_>) -> Vec<Capability> {
+        [self.scenario.info().needs, &self.scenario.further_needs(deployment)].concat()
+    }
+
+    /// Whether the scenario drains or stops nodes.
+    pub(crate) fn takes_nodes(&self, deployment: OverlayContract<'_>) -> bool {
+        self.needs(deployment).iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode))
+    }
+
     /// Whether the scenario always begins by deploying the release that `--from` names.
     pub fn starts_from_previous_release(&self) -> bool {
         self.scenario.info().cluster == ClusterNeed::PreviousRelease
@@ -190,9 +200,7 @@ pub fn without_repeats(planned: &[Planned]) -> Vec<Planned> {
 /// The capabilities needed by the scenarios that apply to the deployment.
 pub fn needs(planned: &[Planned], deployment: OverlayContract<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
-    applying
-        .flat_map(|planned| [planned.scenario.info().needs, &planned.scenario.further_needs(deployment)].concat())
-        .collect()
+    applying.flat_map(|planned| planned.needs(deployment)).collect()
 }
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.

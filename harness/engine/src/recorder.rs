@@ -1,21 +1,18 @@
 //! Records pod changes and Kubernetes Events as run events, and saves the logs of terminating pods.
 
-use crate::bus::Emitter;
 use crate::context::InspectionContext;
-use crate::context::inspection::noticed::{Noticed, Warnings};
-use crate::diagnostics_session::DiagnosticsSession;
+use crate::context::inspection::noticed::Noticed;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::namespace_ownership::RunNamespaces;
+use gauntlet_cluster::ready;
 use gauntlet_cluster::timeline::{self, Pods};
-use gauntlet_cluster::view::{Snapshot, View, watches};
-use gauntlet_cluster::{Access, ready};
+use gauntlet_cluster::view::{Snapshot, watches};
 use gauntlet_recording::event::Event;
 use k8s_openapi::api::core::v1;
 use kube::runtime::{WatchStreamExt, watcher};
-use kube::{Api, Client, ResourceExt};
-use parking_lot::Mutex;
+use kube::{Api, ResourceExt};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -24,41 +21,20 @@ use tokio::task::JoinSet;
 /// The maximum number of terminating pods whose logs are fetched concurrently.
 const AT_ONCE: usize = 4;
 
-/// Records pod changes and Events until it is stopped.
+/// Starts recording for the current scenario. [`JoinSet::shutdown`] stops it, and waits for pending writes.
 #[must_use = "nothing is recorded once it is dropped"]
-pub(crate) struct Recorder {
-    tasks: JoinSet<()>,
+pub(crate) fn start(ctx: &InspectionContext, namespaces: BTreeSet<String>) -> JoinSet<()> {
+    let mut tasks = JoinSet::new();
+    tasks.spawn(record_events(ctx.clone()));
+    tasks.spawn(record_pods(ctx.clone()));
+    tasks.spawn(follow_pods(ctx.clone()));
+    tasks.spawn(keep_logs(ctx.clone(), namespaces));
+    tasks
 }
 
-impl Recorder {
-    /// Starts recording for the current scenario.
-    pub fn start(ctx: &InspectionContext, namespaces: BTreeSet<String>) -> Self {
-        let mut tasks = JoinSet::new();
-        let emitter = ctx.emitter.clone();
-        let access = ctx.access().clone();
-        let view = ctx.view.clone();
-        let run_namespaces = || RunNamespaces::new(access.clone(), ctx.run.clone());
-        let warnings = ctx.noticed.warnings.clone();
-        tasks.spawn(record_events(
-            emitter.clone(),
-            access.client.clone(),
-            run_namespaces(),
-            ctx.name.clone(),
-            warnings,
-        ));
-        tasks.spawn(record_pods(emitter, view.clone(), run_namespaces(), ctx.name.clone()));
-        tasks.spawn(follow_pods(ctx.clone()));
-        tasks.spawn(keep_logs(ctx.diagnostics.clone(), access, view, namespaces));
-        Self { tasks }
-    }
-
-    /// Stops recording, and waits until pending writes have finished.
-    pub async fn stop(mut self) {
-        self.tasks.shutdown().await;
-    }
-}
-
-async fn record_pods(emitter: Emitter, view: Arc<View>, mut run_namespaces: RunNamespaces, scenario: String) {
+async fn record_pods(ctx: InspectionContext) {
+    let mut run_namespaces = RunNamespaces::new(ctx.access().clone(), ctx.run.clone());
+    let view = ctx.view();
     let mut changes = view.changes();
     let mut before = Pods::new();
     view.complete().await;
@@ -67,7 +43,7 @@ async fn record_pods(emitter: Emitter, view: Arc<View>, mut run_namespaces: RunN
         let now = timeline::pods(&view.snapshot());
         for seen in timeline::changed(&before, &now) {
             if run_namespaces.has(&seen.namespace).await {
-                emitter.emit(Event::PodChanged { scenario: Some(scenario.clone()), seen });
+                ctx.emitter.emit(Event::PodChanged { scenario: Some(ctx.name.clone()), seen });
             }
         }
         before = now;
@@ -96,12 +72,8 @@ async fn follow_pods(ctx: InspectionContext) {
 }
 
 /// Saves the logs of the system's pods as soon as they are terminating.
-async fn keep_logs(
-    diagnostics: Arc<DiagnosticsSession>,
-    access: Access,
-    view: Arc<View>,
-    namespaces: BTreeSet<String>,
-) {
+async fn keep_logs(ctx: InspectionContext, namespaces: BTreeSet<String>) {
+    let view = ctx.view();
     let mut changes = view.changes();
     // Fetch within this task, so that aborting it cancels all fetches.
     let permits = Semaphore::new(AT_ONCE);
@@ -111,13 +83,12 @@ async fn keep_logs(
     loop {
         changes.mark_unchanged();
         for pod in terminating(&view.snapshot(), &namespaces, &mut known) {
-            let diagnostics = &diagnostics;
-            let access = &access;
+            let ctx = &ctx;
             let permits = &permits;
             fetching.push(async move {
                 // The semaphore is never closed.
                 let _permit = permits.acquire().await;
-                diagnostics.save_pod_logs(access, &pod).await;
+                ctx.diagnostics.save_pod_logs(ctx.access(), &pod).await;
             });
         }
         tokio::select! {
@@ -138,25 +109,20 @@ fn terminating(snapshot: &Snapshot, namespaces: &BTreeSet<String>, known: &mut B
 }
 
 /// Records new Events about the run's namespaces and about nodes. Events that existed before the watch are skipped.
-async fn record_events(
-    emitter: Emitter,
-    client: Client,
-    mut run_namespaces: RunNamespaces,
-    scenario: String,
-    warnings: Arc<Mutex<Warnings>>,
-) {
-    let api: Api<v1::Event> = Api::all(client);
+async fn record_events(ctx: InspectionContext) {
+    let mut run_namespaces = RunNamespaces::new(ctx.access().clone(), ctx.run.clone());
+    let api: Api<v1::Event> = Api::all(ctx.access().client.clone());
     let mut stream = std::pin::pin!(watcher(api, watches()).default_backoff());
     while let Some(event) = stream.next().await {
         match event {
             Ok(watcher::Event::Apply(event)) => {
                 let seen = timeline::event_seen(&event);
-                warnings.lock().notice(&event, ready::now());
+                ctx.noticed.warnings.lock().notice(&event, ready::now());
                 let is_about_node = event.involved_object.kind.as_deref() == Some("Node");
                 if !is_about_node && !run_namespaces.has(&seen.namespace).await {
                     continue;
                 }
-                emitter.emit(Event::KubernetesEvent { scenario: Some(scenario.clone()), seen });
+                ctx.emitter.emit(Event::KubernetesEvent { scenario: Some(ctx.name.clone()), seen });
             }
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "the watch of event objects was interrupted"),

@@ -10,7 +10,7 @@ use crate::release::{Release, adapted};
 use crate::retained::Keep;
 use crate::reuse::Reuse;
 use crate::shared::{AbortReason, Shared};
-use crate::stages::{Stages, elapsed_ms};
+use crate::stages::elapsed_ms;
 use crate::system::used_images;
 use crate::{listing, plan, worker};
 use gauntlet_cluster::tokens;
@@ -76,7 +76,7 @@ pub async fn run(
         emitter.emit(Event::Interrupted);
     }
     if let Err(error) = record.close() {
-        emitter.emit(Event::Error { stage: Stage::Cleanup, message: error.message, hints: error.hints });
+        emitter.error(Stage::Cleanup, &error);
     }
     emitter.emit(Event::RunFinished { exit, took_ms: elapsed_ms(started) });
     let problems = bus.close();
@@ -95,22 +95,15 @@ fn digest(
     resolved_images: &ResolvedImages,
     expected: &Expected,
 ) -> Option<Digest> {
-    match listing {
-        Ok(listing) => {
-            let digest = Digest {
-                system: digest::hash_bytes(listing.as_bytes()),
-                overlay: digest::hash_objects(objects),
-                images: resolved_image::digest(resolved_images),
-            };
-            let differs = expected.differences(&digest);
-            emitter.emit(Event::DeploymentDigest { digest: digest.clone(), differs });
-            Some(digest)
-        }
-        Err(error) => {
-            emitter.emit(Event::Note { scenario: None, text: format!("no digest of the system: {error}") });
-            None
-        }
-    }
+    let listing =
+        listing.as_ref().inspect_err(|error| emitter.note(format!("no digest of the system: {error}"))).ok()?;
+    let digest = Digest {
+        system: digest::hash_bytes(listing.as_bytes()),
+        overlay: digest::hash_objects(objects),
+        images: resolved_image::digest(resolved_images),
+    };
+    emitter.emit(Event::DeploymentDigest { digest: digest.clone(), differs: expected.differences(&digest) });
+    Some(digest)
 }
 
 /// A remark that counts, by kind, the objects that the provider omits.
@@ -162,13 +155,12 @@ async fn execute(
     journal: Arc<Journal>,
     interrupted: CancellationToken,
 ) -> ExitCode {
-    let stages = Stages { emitter };
     let listing = listing::checksums(&options.system.directory);
     let resolved_images = options.provider.resolved_images().await;
-    let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
+    let render = emitter.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {
         Ok(rendered) => {
-            emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
+            emitter.note(rendered.by.to_string());
             let digest = digest(emitter, &listing, &rendered.objects, &resolved_images, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
             let misfits =
@@ -176,7 +168,7 @@ async fn execute(
             let placed = placed_anywhere(&rendered.objects, &objects);
             let remarks = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
             for remark in remarks.into_iter().flatten().chain(options.provider.remarks(&objects)) {
-                emitter.emit(Event::Remark { remark });
+                emitter.remark(remark);
             }
             if let Some(digest) = digest {
                 options.rerun.command = format!("{} {}", options.rerun.command, digest.option());
@@ -193,8 +185,9 @@ async fn execute(
         emitter.emit(Event::Contents(contents(&options, &rendered)));
     }
     let directory = options.directory.path().to_owned();
-    let collector = Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), directory);
-    let collector = collector.with_versions(options.versions.clone());
+    let versions = options.versions.clone();
+    let collector =
+        Collector::new(emitter.clone(), options.redactor.clone(), options.system.clone(), directory, versions);
     collector.system(&objects, listing.as_deref().unwrap_or_default());
     let deployment = options.system.overlay_contract();
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
@@ -218,7 +211,7 @@ async fn execute(
         let user_clients = deployment.entries::<OwnClient>().count();
         deployment.stores().count() + deployment.records().count() + deployment.pipelines().count() + user_clients
     });
-    let shared = Arc::new(Shared {
+    let shared = Shared {
         capacity: Capacity::new(&options.schedule, writers.is_some_and(|count| count > 0)),
         reuse: Reuse::from_options(&options, emitter),
         stopped: CancellationToken::new(),
@@ -232,7 +225,7 @@ async fn execute(
         journal,
         interrupted,
         state: Mutex::default(),
-    });
+    };
     if let Some(error) = setup_error {
         shared.give_up(AbortReason::Error(error));
     }

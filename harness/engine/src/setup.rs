@@ -3,29 +3,28 @@
 use crate::bus::Emitter;
 use crate::connections::Connections;
 use crate::controllers::{self, Controllers};
-use crate::diagnostics::{self, Collector, Target};
+use crate::diagnostics;
 use crate::failure::{self, Facts};
 use crate::phase_run::PhaseRun;
-use crate::phases::{self, Phase};
+use crate::phases;
 use crate::release::{InProgress, Release};
 use crate::removal;
 use crate::replicas::Replicas;
 use crate::reuse::{Reused, rollout};
+use crate::shared::Shared;
 use crate::spread::Spread;
-use crate::stages::{EventProgress, Stages};
 use crate::startup::{self, HelmRun, Start, StartupFailure};
 use futures::{FutureExt, TryFutureExt};
 use gauntlet_cluster::apply::{self, ApiWarnings, NotApplied};
 use gauntlet_cluster::chart::command::Step;
 use gauntlet_cluster::diagnostics::{learn_secrets, namespaces_of};
-use gauntlet_cluster::progress::Progress;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::startup::Search;
 use gauntlet_cluster::topology::{self, Zones};
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Access, Cluster, Provider, prerequisites};
-use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_cluster::{Access, Cluster, prerequisites};
+use gauntlet_findings::{Error, findings};
 use gauntlet_manifests::Manifest;
 use gauntlet_model::connections::Edge;
 use gauntlet_recording::event::{Event, Stage};
@@ -35,8 +34,7 @@ use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OnceCell, SemaphorePermit};
-use tokio_util::sync::CancellationToken;
+use tokio::sync::OnceCell;
 
 findings! {
     LaterObjects { objects: Vec<String> } = "later-objects"
@@ -49,7 +47,7 @@ findings! {
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
 
 /// A cluster with the system on it.
-pub struct Deployed {
+pub(crate) struct Deployed {
     pub cluster: Arc<dyn Cluster>,
     pub view: Arc<View>,
     /// The release, including what operators have created on this cluster.
@@ -84,10 +82,10 @@ impl Deployed {
 }
 
 /// Deploys a system on a cluster of its own.
-pub struct Deployer<'a> {
+pub(crate) struct Deployer<'a> {
+    pub shared: &'a Shared,
     /// The scenario to which the results belong if the deployment does not come up.
     pub scenario: &'a str,
-    pub provider: &'a dyn Provider,
     pub release: &'a Release,
     /// Whether this release will be upgraded to another one. If so, objects that operators create are not listed as
     /// deployed, so that the upgrade does not delete them.
@@ -97,17 +95,12 @@ pub struct Deployer<'a> {
     /// The user set the number of nodes.
     pub has_given_size: bool,
     pub run: &'a str,
-    pub emitter: &'a Emitter,
-    pub collector: &'a Collector,
     /// Directory for diagnostics if something fails after the cluster is up, relative to the run's directory.
     pub diagnostics: &'a Path,
-    pub interrupted: &'a CancellationToken,
-    /// Cancelled if the run no longer needs the cluster, which is then deleted without diagnostics.
-    pub abandoned: &'a CancellationToken,
 }
 
 /// A failed deployment.
-pub struct Failed {
+pub(crate) struct Failed {
     pub cause: StartupFailure,
     /// The cluster, if it is retained.
     pub kept: Option<Arc<dyn Cluster>>,
@@ -122,17 +115,18 @@ impl<T: Into<StartupFailure>> From<T> for Failed {
 
 impl Deployer<'_> {
     /// Launches a cluster and deploys the system on it. If something fails after the cluster is up, diagnostics are
-    /// collected and the cluster is deleted, unless it is retained. `launch` is held until the cluster is up.
+    /// collected and the cluster is deleted, unless it is retained.
     ///
     /// # Errors
     /// The first stage that failed, or the interruption.
-    pub async fn deploy(&self, wanted: ClusterSpec, launch: Option<SemaphorePermit<'_>>) -> Result<Deployed, Failed> {
-        let stages = Stages { emitter: self.emitter };
+    pub async fn deploy(&self, wanted: ClusterSpec) -> Result<Deployed, Failed> {
+        let Shared { options, emitter, capacity, .. } = self.shared;
+        let launch = capacity.launch().await;
         let keep = wanted.detached;
         // Do not cancel the launch from here, because only the provider knows what to clean up. The provider gets the
         // cancellation token in `wanted`.
-        let detail = format!("{} {}", self.provider.name(), wanted.id);
-        let launched = stages.stage(Stage::Cluster, detail, self.provider.launch(wanted)).await?;
+        let detail = format!("{} {}", options.provider.name(), wanted.id);
+        let launched = emitter.stage(Stage::Cluster, detail, options.provider.launch(wanted)).await?;
         drop(launch);
         self.set_up(Arc::from(launched), keep, None).await
     }
@@ -150,39 +144,37 @@ impl Deployer<'_> {
     }
 
     async fn set_up(&self, cluster: Arc<dyn Cluster>, keep: bool, reused: Option<&Reused>) -> Result<Deployed, Failed> {
-        let stages = Stages { emitter: self.emitter };
-        self.emitter.emit(Event::ClusterReady {
+        let Shared { options, emitter, interrupted, .. } = self.shared;
+        emitter.emit(Event::ClusterReady {
             cluster: cluster.id().to_owned(),
-            provider: self.provider.name().to_owned(),
+            provider: options.provider.name().to_owned(),
             kubernetes: cluster.access().version().await.unwrap_or_else(|_| "unknown".to_owned()),
             nodes: cluster.workers().to_vec(),
             found: reused.map_or_else(|| cluster.found(), |reused| reused.found.clone()),
         });
         for text in cluster.remarks().await {
-            self.emitter.emit(Event::Note { scenario: None, text });
+            emitter.note(text);
         }
         let view = Arc::new(View::watch(cluster.access()));
-        let progress = EventProgress { emitter: self.emitter.clone(), scenario: None };
+        // A cluster that the run no longer needs is deleted without diagnostics.
+        let abandoned = self.shared.abandoned();
         let installed = tokio::select! {
-            installed = self.install(&stages, cluster.as_ref(), &view, reused) => installed,
-            () = self.interrupted.cancelled() => Err(StartupFailure::Error(Error::harness("interrupted"))),
-            () = self.abandoned.cancelled() => {
-                tear_down(&stages, cluster.as_ref()).await;
+            installed = self.install(cluster.as_ref(), &view, reused) => installed,
+            () = interrupted.cancelled() => Err(StartupFailure::Error(Error::harness("interrupted"))),
+            () = abandoned.cancelled() => {
+                tear_down(emitter, cluster.as_ref()).await;
                 return Err(Error::harness("the cluster is no longer needed").into());
             }
-            ended = cluster.ended(&progress) => {
+            ended = cluster.ended(emitter) => {
                 // Emit the error before the teardown, which is slow.
-                let message = ended.message.clone();
-                let hints = ended.hints.clone();
-                self.emitter.emit(Event::Error { stage: Stage::Cluster, message, hints });
-                tear_down(&stages, cluster.as_ref()).await;
+                emitter.error(Stage::Cluster, &ended);
+                tear_down(emitter, cluster.as_ref()).await;
                 return Err(ended.into());
             }
         };
         let release = installed.as_ref().unwrap_or(self.release);
-        let connections = Arc::new(Connections::new(cluster.clone(), release, self.emitter.clone()));
-        let calls =
-            self.interrupted.run_until_cancelled(connections.record(installed.is_err())).await.unwrap_or_default();
+        let connections = Arc::new(Connections::new(cluster.clone(), release, emitter.clone()));
+        let calls = interrupted.run_until_cancelled(connections.record(installed.is_err())).await.unwrap_or_default();
         let cause = match installed {
             Ok(release) => {
                 let replicas = Replicas::new(&release.objects, &release.workloads, &view.snapshot());
@@ -203,81 +195,71 @@ impl Deployer<'_> {
             Err(cause) => cause,
         };
         let facts = self.diagnose(cluster.as_ref(), &view, calls).await;
-        if keep {
-            return Err(Failed { cause, kept: Some(cluster), facts });
+        if !keep {
+            tear_down(emitter, cluster.as_ref()).await;
         }
-        tear_down(&stages, cluster.as_ref()).await;
-        Err(Failed { cause, kept: None, facts })
+        Err(Failed { cause, kept: keep.then_some(cluster), facts })
     }
 
     /// Collects the diagnostics of a deployment that has not come up.
     async fn diagnose(&self, cluster: &dyn Cluster, view: &View, calls: Vec<Edge>) -> Facts {
-        let mut bounds = self.collector.bounds();
+        let Shared { collector, interrupted, .. } = self.shared;
+        let mut bounds = collector.bounds();
         let after = view.snapshot().pods;
-        if self.interrupted.is_cancelled() {
+        if interrupted.is_cancelled() {
             bounds.within = bounds.within.min(COLLECTED_AFTER_INTERRUPT);
         }
-        self.collector.collect(cluster, Target { directory: self.diagnostics, scenario: None, bounds }).await;
+        collector.collect(cluster, self.diagnostics, None, bounds).await;
         let events = async {
             let mut namespaces = self.release.namespaces();
             // If the namespaces cannot be listed, the collector has already reported that.
             namespaces.extend(namespaces_of(cluster.access(), self.run).await.unwrap_or_default());
             failure::events(cluster.access(), &namespaces, Timestamp::MIN).await
         };
-        let events = self.interrupted.run_until_cancelled(events).await;
+        let events = interrupted.run_until_cancelled(events).await;
         Facts {
             before: vec![],
             after,
             events: events.unwrap_or_default(),
             calls,
-            files: self.collector.files(self.diagnostics),
+            files: collector.files(self.diagnostics),
         }
     }
 
     /// Tests a new cluster, and creates the prerequisites.
-    async fn prepare(
-        &self,
-        stages: &Stages<'_>,
-        cluster: &dyn Cluster,
-        view: &View,
-        progress: &EventProgress,
-    ) -> Result<(), Error> {
+    async fn prepare(&self, cluster: &dyn Cluster, view: &View) -> Result<(), Error> {
+        let emitter = &self.shared.emitter;
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
         let access = cluster.access();
         // Skip the self-test on a shared cluster. The pods that already run there show that the cluster works, and
-        // Gauntlet must not create pods outside of the run's namespaces.
+        // Gauntlet must not create pods outside of the run's namespaces, or modify the nodes.
         if !access.is_shared {
-            let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), progress);
+            let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), emitter);
             let test = test.map_err(|error| error.hint("nothing was deployed; `gauntlet doctor` checks this machine"));
-            stages.stage(Stage::SelfTest, "with a pod of Gauntlet", test).await?;
-        }
-        // Nodes of a shared cluster are not modified.
-        if !access.is_shared {
+            emitter.stage(Stage::SelfTest, "with a pod of Gauntlet", test).await?;
             // This follows the self-test, whose local volume may be bound to the control plane's hostname label.
             let zones = if self.has_zones { Zones::Shared } else { Zones::OfOneNode };
             topology::arrange(access, cluster.workers(), zones, &self.release.objects).await?;
         }
         let create = prerequisites::create(access, self.run, deployment, &system.directory);
-        stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", create).await
+        emitter.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", create).await
     }
 
     async fn install(
         &self,
-        stages: &Stages<'_>,
         cluster: &dyn Cluster,
         view: &View,
         reused: Option<&Reused>,
     ) -> Result<Release, StartupFailure> {
         let system = &self.release.system;
-        let progress = EventProgress { emitter: stages.emitter.clone(), scenario: None };
         let access = cluster.access();
         if reused.is_none() {
-            self.prepare(stages, cluster, view, &progress).await?;
+            self.prepare(cluster, view).await?;
         }
         let namespaces = diagnostics::namespaces(system);
         // Register secrets with the redactor before the system can log them.
-        learn_secrets(access, self.collector.redactor(), &namespaces).await.map_err(Error::harness)?;
+        learn_secrets(access, &self.shared.options.redactor, &namespaces).await.map_err(Error::harness)?;
         let start = Start {
             scenario: self.scenario,
             system,
@@ -286,21 +268,21 @@ impl Deployer<'_> {
             has_given_size: self.has_given_size,
             cluster,
             view,
-            redactor: self.collector.redactor(),
+            redactor: &self.shared.options.redactor,
         };
         let search = match controllers::are_expected(self.release) {
             true => Some(Search::new(access, self.run, reused.is_some()).await?),
             false => None,
         };
         let installed = match reused {
-            Some(reused) => self.install_changes(reused, stages, start, &progress).await,
-            None => self.install_phases(stages, start, &progress).await,
+            Some(reused) => self.install_changes(reused, start).await,
+            None => self.install_phases(start).await,
         };
         let release = match search {
-            Some(search) => self.with_created(installed, search, stages, start, &progress).await?,
+            Some(search) => self.with_created(installed, search, start).await?,
             None => installed?,
         };
-        learn_secrets(access, self.collector.redactor(), &release.namespaces()).await.map_err(Error::harness)?;
+        learn_secrets(access, &self.shared.options.redactor, &release.namespaces()).await.map_err(Error::harness)?;
         Ok(release)
     }
 
@@ -309,16 +291,15 @@ impl Deployer<'_> {
     async fn install_changes(
         &self,
         Reused { changes, .. }: &Reused,
-        stages: &Stages<'_>,
         start: Start<'_>,
-        progress: &EventProgress,
     ) -> Result<Release, StartupFailure> {
         let access = start.cluster.access();
+        let emitter = &self.shared.emitter;
         start.view.complete().await;
-        stages.stage(Stage::Apply, "deleting old objects", removal::delete(start, &changes.deleted, progress)).await?;
-        self.apply(stages, access, changes.applied.clone()).await?;
-        stages.stage(Stage::Apply, "deleting old pods", removal::restart(start, &changes.restarted, progress)).await?;
-        steady(stages, start, progress).await?;
+        emitter.stage(Stage::Apply, "deleting old objects", removal::delete(start, &changes.deleted, emitter)).await?;
+        self.apply(access, changes.applied.clone()).await?;
+        emitter.stage(Stage::Apply, "deleting old pods", removal::restart(start, &changes.restarted, emitter)).await?;
+        self.steady(start).await?;
         start.cluster.flush_dns_cache().await?;
         rollout::check_images(start)?;
         Ok(self.release.clone())
@@ -326,56 +307,43 @@ impl Deployer<'_> {
 
     /// Applies objects and installs charts, phase by phase. A phase begins when the phases that it depends on have
     /// ended. Returns the release as it was installed.
-    async fn install_phases(
-        &self,
-        stages: &Stages<'_>,
-        start: Start<'_>,
-        progress: &EventProgress,
-    ) -> Result<Release, StartupFailure> {
+    async fn install_phases(&self, start: Start<'_>) -> Result<Release, StartupFailure> {
         start.check_order_of_secrets()?;
         let installed = InProgress::new(self.release);
         let phases = phases::split(&self.release.objects, &start.system.inputs);
-        let runs = PhaseRun::from_phases(&phases, self.release, start, self.run, progress);
-        let work = runs.iter().map(|phase| self.install_phase(stages, phase, &installed).boxed()).collect();
+        let runs = PhaseRun::from_phases(&phases, self.release, start, self.run, &self.shared.emitter);
+        let work = runs.iter().map(|phase| self.install_phase(phase, &installed).boxed()).collect();
         if let Err((failure, later)) = phases::advance(&phases, work).await {
-            self.report_not_applied(&later);
+            let objects: Vec<String> = later.iter().flat_map(|phase| &phase.objects).map(apply::name_of).collect();
+            if !objects.is_empty() {
+                self.shared.emitter.remark(LaterObjects { objects });
+            }
             return Err(failure);
         }
         let release = installed.current();
-        steady(stages, Start { workloads: &release.workloads, ..start }, progress).await?;
+        self.steady(Start { workloads: &release.workloads, ..start }).await?;
         Ok(release)
     }
 
-    fn report_not_applied(&self, later: &[&Phase]) {
-        let objects: Vec<String> = later.iter().flat_map(|phase| &phase.objects).map(apply::name_of).collect();
-        if !objects.is_empty() {
-            self.emitter.emit(Event::Remark { remark: LaterObjects { objects }.into() });
-        }
-    }
-
-    async fn install_phase(
-        &self,
-        stages: &Stages<'_>,
-        phase: &PhaseRun<'_>,
-        installed: &InProgress,
-    ) -> Result<(), StartupFailure> {
+    async fn install_phase(&self, phase: &PhaseRun<'_>, installed: &InProgress) -> Result<(), StartupFailure> {
         let release = self.release;
         let PhaseRun { start, run, progress, .. } = *phase;
         let access = start.cluster.access();
         let (chart_objects, others): (Vec<Value>, Vec<Value>) =
             phase.begin().await?.into_iter().partition(|object| release.chart_of(object).is_some());
         if !others.is_empty() {
-            self.apply(stages, access, others).await?;
+            self.apply(access, others).await?;
         }
+        let provider = self.shared.options.provider.as_ref();
         for &chart in &phase.charts {
-            let helm = HelmRun { start, step: Step::Install, chart, provider: self.provider, run, progress };
+            let helm = HelmRun { start, step: Step::Install, chart, provider, run, progress };
             let objects_of_chart =
                 chart_objects.iter().filter(|object| release.is_of_chart(object, chart)).cloned().collect();
             let install = async {
                 self.report(apply::dry_run_until_admitted(access, run, objects_of_chart).await?);
                 helm.finish().await
             };
-            let rendered = stage_with_checks(stages, Stage::Apply, helm.command(), install).await?;
+            let rendered = self.stage_with_checks(Stage::Apply, helm.command(), install).await?;
             installed.add_rendered(chart, rendered);
         }
         let release = installed.current();
@@ -383,7 +351,7 @@ impl Deployer<'_> {
         if names.is_empty() {
             return phase.finish(&release).await;
         }
-        stage_with_checks(stages, Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
+        self.stage_with_checks(Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
     }
 
     /// Waits until the workloads that controllers create are up, and returns the installed release with them added.
@@ -391,9 +359,7 @@ impl Deployer<'_> {
         &self,
         installed: Result<Release, StartupFailure>,
         search: Search,
-        stages: &Stages<'_>,
         start: Start<'_>,
-        progress: &EventProgress,
     ) -> Result<Release, StartupFailure> {
         let release = installed.as_ref().unwrap_or(self.release);
         let controllers = Controllers {
@@ -408,12 +374,13 @@ impl Deployer<'_> {
         if installed.is_err()
             && let Err(error) = controllers.objects().await
         {
-            progress.note(&error.message);
+            self.shared.emitter.note(error.message);
         }
         let installed = installed?;
         let detail = "of what controllers create".to_owned();
-        let created = stage_with_checks(stages, Stage::SteadyState, detail, controllers.finish(progress)).await?;
-        controllers.remarks(&created).into_iter().for_each(|remark| self.emitter.emit(Event::Remark { remark }));
+        let emitter = &self.shared.emitter;
+        let created = self.stage_with_checks(Stage::SteadyState, detail, controllers.finish(emitter)).await?;
+        controllers.remarks(&created).into_iter().for_each(|remark| emitter.remark(remark));
         let mut release = Release { search: Some(Arc::new(search)), ..installed.with_created(created) };
         release.system.resolved_images.extend(start.cluster.late_images().await?);
         Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
@@ -421,11 +388,11 @@ impl Deployer<'_> {
 
     fn report(&self, warned: ApiWarnings) {
         for (warning, objects) in warned {
-            self.emitter.emit(Event::Remark { remark: Finding::from(ApiWarning { warning, objects }) });
+            self.shared.emitter.remark(ApiWarning { warning, objects });
         }
     }
 
-    async fn apply(&self, stages: &Stages<'_>, access: &Access, objects: Vec<Value>) -> Result<(), StartupFailure> {
+    async fn apply(&self, access: &Access, objects: Vec<Value>) -> Result<(), StartupFailure> {
         let detail = format!("{} objects", objects.len());
         // An invalid object is a check result, not an error of this stage.
         let apply = async {
@@ -440,39 +407,39 @@ impl Deployer<'_> {
                 }
             }
         };
-        let refusals = stages.stage(Stage::Apply, detail, apply).await?;
+        let refusals = self.shared.emitter.stage(Stage::Apply, detail, apply).await?;
         if refusals.is_empty() {
             return Ok(());
         }
         Err(StartupFailure::Failed(vec![startup::not_accepted(self.scenario, refusals)]))
     }
-}
 
-/// Waits for the steady state, as a stage.
-async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), StartupFailure> {
-    let detail = format!("within {}", start.system.contract.steady_state.within);
-    stage_with_checks(stages, Stage::SteadyState, detail, start.finish(progress)).await
-}
+    /// Waits for the steady state, as a stage.
+    async fn steady(&self, start: Start<'_>) -> Result<(), StartupFailure> {
+        let detail = format!("within {}", start.system.contract.steady_state.within);
+        self.stage_with_checks(Stage::SteadyState, detail, start.finish(&self.shared.emitter)).await
+    }
 
-/// Runs a stage. A deployment that does not come up is reported as a check result, not as an error of the stage.
-async fn stage_with_checks<T>(
-    stages: &Stages<'_>,
-    stage: Stage,
-    detail: String,
-    work: impl Future<Output = Result<T, StartupFailure>>,
-) -> Result<T, StartupFailure> {
-    let finish = async {
-        match work.await {
-            Err(StartupFailure::Error(error)) => Err(error),
-            finished => Ok(finished),
-        }
-    };
-    stages.stage(stage, detail, Box::pin(finish)).await?
+    /// Runs a stage. A deployment that does not come up is reported as a check result, not as an error of the stage.
+    async fn stage_with_checks<T>(
+        &self,
+        stage: Stage,
+        detail: String,
+        work: impl Future<Output = Result<T, StartupFailure>>,
+    ) -> Result<T, StartupFailure> {
+        let finish = async {
+            match work.await {
+                Err(StartupFailure::Error(error)) => Err(error),
+                finished => Ok(finished),
+            }
+        };
+        self.shared.emitter.stage(stage, detail, Box::pin(finish)).await?
+    }
 }
 
 /// Deletes a cluster and emits errors as events. Returns whether everything was removed.
-pub(crate) async fn tear_down(stages: &Stages<'_>, cluster: &dyn Cluster) -> bool {
-    stages.stage(Stage::Cleanup, cluster.id().to_owned(), cluster.shutdown()).await.is_ok()
+pub(crate) async fn tear_down(emitter: &Emitter, cluster: &dyn Cluster) -> bool {
+    emitter.stage(Stage::Cleanup, cluster.id().to_owned(), cluster.shutdown()).await.is_ok()
 }
 
 fn api_warning(warning: &str, objects: &[String]) -> String {

@@ -4,6 +4,7 @@ use crate::bus::Emitter;
 use crate::capacity::Capacity;
 use crate::context::controls::Controls;
 use crate::diagnostics::Collector;
+use crate::directory::Directory;
 use crate::failure::{Facts, Failure};
 use crate::options::Options;
 use crate::plan::{self, Planned};
@@ -221,6 +222,13 @@ impl Shared {
         let state = self.state.lock();
         let mut names = (1..u32::MAX).map(|repetition| plan::name_of(scenario, kubernetes, repetition));
         names.find(|name| !state.judged.contains(name)).unwrap_or_else(|| scenario.to_owned())
+    }
+
+    /// Removes the diagnostics and the directory of a scenario that is not reported.
+    pub fn discard_files(&self, scenario: &str) {
+        self.collector.discard(&Directory::diagnostics(scenario));
+        // The directory does not exist if the deployment did not start.
+        let _ = std::fs::remove_dir_all(self.options.directory.scenario(scenario));
     }
 
     pub fn mark_leftovers(&self) {

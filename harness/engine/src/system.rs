@@ -22,8 +22,8 @@ use gauntlet_model::contract::expected_failure::ExpectedFailure;
 use gauntlet_model::contract::model::LoadRestrictor;
 use gauntlet_model::contract::section::Section;
 use gauntlet_model::proposal::{AbsentOperators, Model};
+use gauntlet_recording::CheckResult;
 use gauntlet_recording::contents::Commit;
-use gauntlet_recording::{CheckResult, Observations};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -88,10 +88,7 @@ impl System {
     pub fn new(contract: Contract, directory: PathBuf, overlay: String, mutant: Option<PathBuf>) -> Self {
         let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
         let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
-        let left_out = vec![];
-        let expected_failures = Arc::default();
         let contract = Arc::new(contract);
-        let rendered = Arc::default();
         Self {
             written: Arc::clone(&contract),
             chart_settings: chart::Settings::default(),
@@ -104,18 +101,18 @@ impl System {
             inputs: Arc::default(),
             earlier_charts: vec![],
             remarks,
-            expected_failures,
+            expected_failures: Arc::default(),
             is_strict: false,
             selection: Vec::new(),
             suspended: BTreeSet::new(),
-            left_out,
+            left_out: vec![],
             absent_operators: Arc::default(),
             previous: None,
             random_fields: BTreeSet::new(),
             sources: Arc::default(),
             commit: None,
             resolved_images: ResolvedImages::new(),
-            rendered,
+            rendered: Arc::default(),
         }
     }
 
@@ -231,11 +228,11 @@ impl System {
         self
     }
 
-    /// Builds observations from results. Applies `--strict` to the results, and marks the expected failures among them.
-    pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
+    /// Applies `--strict` to the results, and marks the expected failures among them.
+    pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Vec<CheckResult> {
         let counted =
             |result: CheckResult| expected_failure::counted(&self.expected_failures, result.strict(self.is_strict));
-        Observations { checks: results.into_iter().map(counted).collect(), ..Observations::default() }
+        results.into_iter().map(counted).collect()
     }
 
     /// Chooses what runs for each image. If the cluster pulls images, the image itself runs. Otherwise, where the

@@ -4,7 +4,6 @@ use crate::bus::Emitter;
 use gauntlet_cluster::notice::notice;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Error, findings};
-use gauntlet_recording::Event;
 use std::convert::Infallible;
 use std::future::pending;
 use tokio::time::{Instant, sleep_until};
@@ -49,7 +48,7 @@ impl Timeout {
     pub(crate) async fn enforce(self, emitter: &Emitter, stop: &CancellationToken) -> Infallible {
         self.expired().await;
         notice(format!("timed out after {}: cleaning up", self.limit));
-        emitter.emit(Event::Remark { remark: RunTimedOut { limit: self.limit.to_string() }.into() });
+        emitter.remark(RunTimedOut { limit: self.limit.to_string() });
         stop.cancel();
         pending().await
     }

@@ -9,16 +9,15 @@ use crate::failure::{self, Facts};
 use crate::overload::{LateRules, Processors};
 use crate::plan::{Planned, awaits_helm, skip_reason, too_few_nodes};
 use crate::queue::Queued;
-use crate::recorder::Recorder;
 use crate::release::{self, Release};
 use crate::reuse::Reuse;
 use crate::setup::{self, Deployed, Deployer, Failed};
 use crate::shared::{AbortReason, Shared, StartFailure};
-use crate::stages::{EventProgress, Stages, elapsed_ms};
+use crate::stages::elapsed_ms;
 use crate::startup::{self, StartupFailure};
 use crate::system::System;
 use crate::trials::{self, Trial, Trials};
-use crate::{coverage, decisions, image_failures, placement, retained, subjects, untested};
+use crate::{coverage, decisions, image_failures, placement, recorder, retained, subjects, untested};
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::provider::{ClusterSpec, run_of};
 use gauntlet_cluster::topology::NODES_PER_ZONE;
@@ -28,7 +27,6 @@ use gauntlet_faults::open_faults::{heal_all, still_open};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Error, Outcome, findings};
 use gauntlet_manifests::node_count::nodes_needed;
-use gauntlet_model::Capability;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::workload::Image;
 use gauntlet_recording::event::Event;
@@ -93,13 +91,8 @@ impl Worker<'_> {
         let installed = self.installed(planned).await;
         let objects = installed.as_deref().unwrap_or(&shared.rendered[..]);
         if let Some(checks) = shared.check_manifests(planned, objects).await {
-            return finish_with(
-                shared,
-                (&planned.name(), planned),
-                shared.options.system.counted(checks),
-                None,
-                &Facts::default(),
-            );
+            let checks = shared.options.system.counted(checks);
+            return finish_with(shared, (&planned.name(), planned), checks, None, &Facts::default());
         }
         if let Some(reason) = self.current.as_ref().and_then(|deployed| why_skipped(shared, planned, deployed)) {
             return finish_without_running(shared, planned, Verdict::Skipped { reason });
@@ -156,7 +149,7 @@ impl Worker<'_> {
             }
         }
         if self.current.is_none() {
-            shared.emitter.emit(Event::Remark { remark: TemplateChecked { scenario: planned.name() }.into() });
+            shared.emitter.remark(TemplateChecked { scenario: planned.name() });
         }
         self.current.as_ref().map(|deployed| deployed.release.given.clone())
     }
@@ -227,12 +220,10 @@ fn finish_if_unneeded(shared: &Shared, planned: &Planned) -> bool {
 fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     let planned = &shared.planned(queued);
     let scenario = planned.name();
-    shared.collector.discard(&Directory::diagnostics(&scenario));
+    shared.discard_files(&scenario);
     shared.collector.discard(&setup_diagnostics(planned));
-    // The directory does not exist if the deployment did not start.
-    let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
     shared.emitter.emit(Event::ScenarioPostponed { scenario: scenario.clone() });
-    shared.emitter.emit(Event::Remark { remark: Postponed { scenario, verdict }.into() });
+    shared.emitter.remark(Postponed { scenario, verdict });
     shared.capacity.shrink();
     shared.postpone(queued);
 }
@@ -260,7 +251,7 @@ async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
         ClusterNeed::Shared => {
             let found = shared.interrupted.run_until_cancelled(leftover(shared, queued, deployed)).await;
             let Some(found) = found.flatten() else { return true };
-            shared.emitter.emit(Event::Note { scenario: None, text: format!("{found}: the system is deployed again") });
+            shared.emitter.note(format!("{found}: the system is deployed again"));
             false
         }
         ClusterNeed::JustStarted => !deployed.used,
@@ -282,8 +273,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     if deployed.disturbed_by? > queued.position && info.disturbs_nothing {
         return Some(format!("{} looks at pods that no fault has met", info.name));
     }
-    let needs = [info.needs, &planned.scenario.further_needs(shared.options.system.overlay_contract()?)].concat();
-    let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
+    let takes_nodes = planned.takes_nodes(shared.options.system.overlay_contract()?);
     if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes && !info.suspends_availability) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
@@ -325,8 +315,7 @@ pub(crate) fn report_start_failure(shared: &Shared, startup_scenario: Option<&Pl
     let name =
         startup_scenario.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
     // Do not apply the user's expected failures here: nothing else was tested, so the run must not pass.
-    let recorded = Observations { checks, ..Observations::default() };
-    finish_with(shared, (&name, startup_scenario.unwrap_or(&planned)), recorded, collected(shared, &planned), &facts);
+    finish_with(shared, (&name, startup_scenario.unwrap_or(&planned)), checks, collected(shared, &planned), &facts);
     true
 }
 
@@ -342,24 +331,22 @@ fn handle_previous_setup_failure(shared: &Shared, planned: &Planned, cause: Star
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks =
                 checks.into_iter().map(|result| CheckResult { outcome: Outcome::Inconclusive, ..result }).collect();
-            let recorded = Observations { checks, ..Observations::default() };
-            finish_with(shared, (&planned.name(), planned), recorded, collected(shared, planned), &Facts::default());
+            finish_with(shared, (&planned.name(), planned), checks, collected(shared, planned), &Facts::default());
         }
     }
 }
 
-/// Judges observations that were made without running the scenario.
+/// Judges results that were found without running the scenario.
 fn finish_with(
     shared: &Shared,
     (name, planned): Named<'_>,
-    recorded: Observations,
+    checks: Vec<CheckResult>,
     diagnostics: Option<String>,
     facts: &Facts,
 ) {
     let unconfirmed = |result: &CheckResult| shared.options.system.contract.is_unconfirmed(&result.check.promise);
-    let checks =
-        recorded.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
-    let mut observations = Observations { checks: checks.collect(), without_fault: true, ..recorded };
+    let checks = checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
+    let mut observations = Observations { checks: checks.collect(), without_fault: true, ..Observations::default() };
     observations.explanations = shared.explain(&observations, facts);
     for result in observations.checks.iter().cloned() {
         shared.emitter.emit(Event::Checked { scenario: name.to_owned(), result });
@@ -383,13 +370,14 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     if next.is_some() {
         startup::check_images(planned.scenario.info().name, release, &shared.emitter)?;
     }
-    let has_zones = planned.cluster(&shared.options.system) == ClusterNeed::Zones;
+    let need = planned.cluster(&options.system);
+    let has_zones = need == ClusterNeed::Zones;
     // If a zone has several nodes, multiply the node count, so that workloads that need one zone per pod still have
     // enough zones.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
     let overlay_nodes = options.system.overlay_contract().and_then(|deployment| deployment.overlay.nodes);
     let requested_nodes = options.workers.or(overlay_nodes.map(NonZeroU8::get));
-    let reuse = shared.reuse.as_ref().filter(|_| !planned.cluster(&options.system).is_particular());
+    let reuse = shared.reuse.as_ref().filter(|_| !need.is_particular());
     let mut wanted = ClusterSpec {
         id,
         run: options.run.to_string(),
@@ -398,7 +386,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         beforehand: vec![],
         needs: shared.needs.clone(),
         workers: requested_nodes.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
-        has_separate_volumes: planned.cluster(&shared.options.system) == ClusterNeed::SeparateVolumes,
+        has_separate_volumes: need == ClusterNeed::SeparateVolumes,
         kubernetes: planned.kubernetes,
         images: vec![],
         detached: reuse.is_some() || options.keep.keeps(false),
@@ -424,21 +412,17 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let directory = setup_diagnostics(planned);
     let deployer = Deployer {
         scenario: if next.is_some() { planned.scenario.info().name } else { startup::SCENARIO },
-        provider: options.provider.as_ref(),
+        shared,
         release,
         is_upgraded: next.is_some(),
         has_zones,
         has_given_size: requested_nodes.is_some(),
         run: options.run.as_str(),
-        emitter: &shared.emitter,
-        collector: &shared.collector,
         diagnostics: &directory,
-        interrupted: &shared.interrupted,
-        abandoned: &shared.abandoned(),
     };
     let deployed = match reuse {
-        Some(reuse) => Box::pin(reuse_or_deploy(shared, reuse, &deployer, wanted, planned)).await,
-        None => deployer.deploy(wanted, shared.capacity.launch().await).await,
+        Some(reuse) => Box::pin(reuse_or_deploy(reuse, &deployer, wanted, planned)).await,
+        None => deployer.deploy(wanted).await,
     };
     deployed.inspect_err(|failed| {
         if let Some(cluster) = &failed.kept {
@@ -450,21 +434,21 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
 
 /// Updates the retained cluster, or deploys on a new one that takes its place.
 async fn reuse_or_deploy(
-    shared: &Shared,
     reuse: &Reuse,
     deployer: &Deployer<'_>,
     wanted: ClusterSpec,
     planned: &Planned,
 ) -> Result<Deployed, Failed> {
+    let shared = deployer.shared;
     // The loop runs at most twice, because `take` returns the retained cluster only once per run.
     let deployed = loop {
         let Some(reused) = reuse.take(&shared.options, planned, deployer.release, &wanted).await? else {
-            break deployer.deploy(wanted, shared.capacity.launch().await).await?;
+            break deployer.deploy(wanted).await?;
         };
         let deployed = deployer.update(&reused).await?;
         let ctx = context(shared, planned, &deployed).muted();
         match planned.scenario.leftover(&ctx).await {
-            Some(text) => shared.emitter.emit(Event::Note { scenario: None, text }),
+            Some(text) => shared.emitter.note(text),
             None => break deployed,
         }
     };
@@ -488,14 +472,14 @@ async fn retire(shared: &Shared, deployed: &Deployed, failure: Option<&str>) {
     match cluster.late_images().await {
         Ok(images) if images.is_empty() => {}
         Ok(images) => shared.emitter.emit(Event::Images { images }),
-        Err(error) => shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() }),
+        Err(error) => shared.emitter.note(error.to_string()),
     }
     if shared.reuse.as_ref().is_some_and(|reuse| reuse.retain(cluster.id(), &deployed.connections.graph())) {
         kept(shared, cluster, "kept for the next run of this deployment with --reuse");
     } else if shared.options.keep.keeps(failure.is_none()) {
         let why = format!("kept by run {}: {}", shared.options.run, failure.unwrap_or("--keep was given"));
         kept(shared, cluster, &why);
-    } else if setup::tear_down(&Stages { emitter: &shared.emitter }, cluster).await {
+    } else if setup::tear_down(&shared.emitter, cluster).await {
         retained::forget(&shared.options.state_dir, cluster.id());
     } else {
         shared.mark_leftovers();
@@ -509,10 +493,10 @@ fn kept(shared: &Shared, cluster: &dyn Cluster, why: &str) {
     let end = cluster.ended_by();
     let note = format!("{why}; report {}; end it with `{end}`", shared.options.directory.path().display());
     if let Err(error) = retained::note(&shared.options.state_dir, id, &note) {
-        shared.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
+        shared.emitter.note(error.to_string());
     }
     let text = format!("cluster {id} is {why}; reach it with KUBECONFIG={kubeconfig} and end it with `{end}`");
-    shared.emitter.emit(Event::Note { scenario: None, text });
+    shared.emitter.note(text);
 }
 
 /// Runs one scenario. Returns the cluster if it can be reused.
@@ -532,12 +516,12 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     deployed.used = true;
     deployed.disturbed_by = deployed.disturbed_by.max((!info.disturbs_nothing).then_some(queued.position));
     placement::record(shared, &ctx);
-    let recorder = Recorder::start(&ctx, namespaces(shared, &ctx));
+    let mut recorder = recorder::start(&ctx, namespaces(shared, &ctx));
     let result = match attempt(shared, planned, &ctx).await {
         Ok(()) => Ok(()),
         Err(Broken::Scenario(error)) => Err(error),
         Err(Broken::Cluster(error)) => {
-            recorder.stop().await;
+            recorder.shutdown().await;
             cluster_ended(shared, planned, &deployed, error).await;
             return None;
         }
@@ -550,9 +534,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
         ctx.diagnostics.collect_on_abort(deployed.cluster.as_ref()).await;
     }
     let unhealed = heal_all(&shared.journal, deployed.cluster.as_ref()).await;
-    recorder.stop().await;
+    recorder.shutdown().await;
     if let Some(text) = deployed.cluster.access().retry_stats.take_summary() {
-        shared.emitter.emit(Event::Note { scenario: Some(name.clone()), text });
+        ctx.note(text);
     }
     let mut observations = ctx.observe(|observations| observations.clone());
     observations.errors = result.err().iter().chain(&unhealed).map(|error| error.message.clone()).collect();
@@ -744,7 +728,7 @@ fn result_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Re
         clients: Arc::default(),
         requested: Arc::default(),
         diagnostics: Arc::new(DiagnosticsSession::new(&name, shared.collector.with_stores(&deployed.confirmed))),
-        emitter: shared.emitter.clone(),
+        emitter: shared.emitter.for_scenario(Some(name.clone())),
         omitted_phases: &[],
         is_muted: false,
         directory: shared.options.directory.scenario(&name),
@@ -770,7 +754,7 @@ fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -
         has_next_release: next.is_some(),
         cluster: deployed.cluster.clone(),
         view: deployed.view.clone(),
-        progress: Arc::new(EventProgress { emitter: shared.emitter.clone(), scenario: Some(planned.name()) }),
+        progress: Arc::new(shared.emitter.for_scenario(Some(planned.name()))),
         run: run_of(deployed.cluster.id()).to_owned(),
         scenario: planned.scenario.info().name,
         slug: if deployed.earlier_runs == 0 { name } else { format!("{name}-r{}", deployed.earlier_runs + 1) },
@@ -799,7 +783,6 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let subjects =
         planned.scenario.plan(OverlayContract { contract, ..ctx.overlay_contract() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
-    let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = tokio::time::sleep(deadline.0);
     let aborted = |why: String| Broken::Scenario(Error::harness(why));
     let failed = tokio::select! {
@@ -810,7 +793,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
         () = overdue => aborted(format!("the scenario did not end within its deadline of {deadline}")),
         () = shared.interrupted.cancelled() => aborted(shared.interruption().to_owned()),
         () = shared.stopped.cancelled() => aborted("another scenario has failed".to_owned()),
-        error = ctx.cluster().ended(&progress) => Broken::Cluster(error),
+        error = ctx.cluster().ended(&shared.emitter) => Broken::Cluster(error),
     };
     task.abort();
     let _ = task.await;

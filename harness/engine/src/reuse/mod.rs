@@ -19,16 +19,14 @@ use changes::{Changes, Contents, Entry};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::{Cluster, Provider, prerequisites};
-use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_findings::{Error, findings};
 use gauntlet_manifests::digest::hash_objects;
 use gauntlet_manifests::pod_template::spec_path;
 use gauntlet_manifests::resolved_image::ResolvedImage;
 use gauntlet_manifests::sync;
-use gauntlet_model::Capability;
 use gauntlet_model::connections::{Edge, Graph, Peer};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_recording::Info;
-use gauntlet_recording::event::Event;
 use gauntlet_recording::scenario::ClusterNeed;
 use parking_lot::Mutex;
 use record::{Record, RecordFile};
@@ -77,7 +75,7 @@ impl Reuse {
         let directory = std::env::current_dir().unwrap_or_default();
         let deployment = format!("{directory:?} {} {}", options.system.contract.name.value, options.system.overlay);
         let file = RecordFile::lock(&options.state_dir, &deployment)
-            .inspect_err(|error| remark(emitter, ClusterNotReused { why: error.message.clone() }));
+            .inspect_err(|error| emitter.remark(ClusterNotReused { why: error.message.clone() }));
         Some(Self { file: file.ok()?, emitter: emitter.clone(), record: Mutex::default() })
     }
 
@@ -105,11 +103,11 @@ impl Reuse {
             match taken {
                 Ok(reused) => {
                     let rolled_out = Vec::from_iter(reused.changes.names());
-                    remark(&self.emitter, ClusterReused { cluster: old.cluster.clone(), rolled_out });
+                    self.emitter.remark(ClusterReused { cluster: old.cluster.clone(), rolled_out });
                     *self.record.lock() = Some(Record { contents, runs: old.runs + 1, is_intact: false, ..old });
                     return Ok(Some(reused));
                 }
-                Err(error) => remark(&self.emitter, ClusterNotReused { why: error.message }),
+                Err(error) => self.emitter.remark(ClusterNotReused { why: error.message }),
             }
             provider.discard(&old.cluster).await?;
             retained::forget(&options.state_dir, &old.cluster);
@@ -169,21 +167,14 @@ impl Reuse {
     }
 
     fn note_not_kept(&self, why: &str) {
-        self.emitter.emit(Event::Note { scenario: None, text: format!("the cluster is not kept for --reuse: {why}") });
+        self.emitter.note(format!("the cluster is not kept for --reuse: {why}"));
     }
-}
-
-fn remark(emitter: &Emitter, remark: impl Into<Finding>) {
-    emitter.emit(Event::Remark { remark: remark.into() });
 }
 
 /// Whether earlier use of the cluster could affect the scenario's result. That is the case if the scenario depends on
 /// how pods are spread over nodes, or if it checks for pod restarts on a cluster that has had faults.
 fn sees_history(planned: &Planned, deployment: OverlayContract<'_>, has_had_faults: bool) -> bool {
-    let info = planned.scenario.info();
-    let needs = [info.needs, &planned.scenario.further_needs(deployment)].concat();
-    let takes_nodes = needs.iter().any(|need| matches!(need, Capability::DrainNodes | Capability::StopNode));
-    takes_nodes || (has_had_faults && info.disturbs_nothing)
+    planned.takes_nodes(deployment) || (has_had_faults && planned.scenario.info().disturbs_nothing)
 }
 
 /// # Errors

@@ -189,12 +189,12 @@ impl ResultContext {
 
     /// Adds an informational note to the scenario timeline.
     pub fn note(&self, text: impl Into<String>) {
-        self.emitter.emit(Event::Note { scenario: Some(self.name.clone()), text: text.into() });
+        self.emitter.note(text);
     }
 
     /// Adds a remark that readers of the results need to see.
     pub fn remark(&self, remark: impl Into<Finding>) {
-        self.emitter.emit(Event::Remark { remark: remark.into() });
+        self.emitter.remark(remark);
     }
 
     /// Whether availability limits apply during the scenario's faults.

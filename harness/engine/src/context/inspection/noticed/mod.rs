@@ -11,8 +11,6 @@ mod serving;
 mod untargeted_pods;
 mod warnings;
 
-pub(crate) use warnings::Warnings;
-
 use crate::containers::terminated;
 use crate::context::InspectionContext;
 use crate::killed;
@@ -36,7 +34,7 @@ use serving::ServingPods;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use warnings::Repeated;
+use warnings::{Repeated, Warnings};
 
 check_kinds! {
     ENOUGH_MEMORY = "enough-memory", "no container of {subject} is OOM-killed{during}";
