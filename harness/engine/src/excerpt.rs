@@ -30,10 +30,9 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
     let files: Vec<(PathBuf, u64)> = new_files.map(sized).collect();
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
-        let unreadable = |_| Excerpt { text: String::new(), is_truncated: true };
-        let Excerpt { text: excerpt, is_truncated: truncated } =
-            excerpt(&run.join(&path), bytes, share).unwrap_or_else(unreadable);
-        DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, truncated }
+        let excerpt = excerpt(&run.join(&path), bytes, share);
+        let truncated = excerpt.is_err() || bytes > share;
+        DiagnosticsFile { path: path.display().to_string(), bytes, excerpt: excerpt.unwrap_or_default(), truncated }
     };
     files.into_iter().zip(shares).map(with_excerpt).collect()
 }
@@ -76,14 +75,8 @@ fn below(run: &Path, directory: &Path) -> Vec<PathBuf> {
     paths.into_iter().flat_map(|path| if run.join(&path).is_dir() { below(run, &path) } else { vec![path] }).collect()
 }
 
-/// The part of a file that a report shows.
-struct Excerpt {
-    text: String,
-    is_truncated: bool,
-}
-
 /// Reads up to `limit` bytes: the last lines of a log, or the first lines of any other file.
-fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
+fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<String> {
     let mut file = File::open(path)?;
     let is_log = path.extension().is_some_and(|extension| extension == "log");
     if is_log && bytes > limit {
@@ -93,7 +86,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
     file.take(limit).read_to_end(&mut read)?;
     let text = String::from_utf8_lossy(&read).into_owned();
     if bytes <= limit {
-        return Ok(Excerpt { text, is_truncated: false });
+        return Ok(text);
     }
     // Drop the line that was cut off, since a partial line would mislead.
     let whole = if is_log {
@@ -101,7 +94,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
     } else {
         text.rsplit_once('\n').map_or("", |(start, _)| start)
     };
-    Ok(Excerpt { text: whole.to_owned(), is_truncated: true })
+    Ok(whole.to_owned())
 }
 
 #[cfg(test)]

@@ -187,6 +187,11 @@ mod tests {
         Symptoms::new(&[line.to_owned()], End::Exited(Some(1)))
     }
 
+    fn crash(name: &str) -> CheckResult {
+        let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_recording::Subject::workload(name));
+        check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
+    }
+
     #[test]
     fn a_generated_value_is_named_only_if_it_can_end_in_that_error() {
         let text = "{namespaces: [default], secrets: [{name: db, namespace: default, values: {a: {literal: a}}}]}";
@@ -211,10 +216,7 @@ mod tests {
 
     #[test]
     fn a_broken_program_does_not_wait_for_a_workload_with_generated_values() {
-        let crash = |name: &str, line: &str| {
-            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_recording::Subject::workload(name));
-            marked(check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) }), &exited(line))
-        };
+        let crash = |name: &str, line: &str| marked(crash(name), &exited(line));
         let mut results = [
             unless_generated(crash("db", ""), vec!["db/user".to_owned()]),
             crash("web", "error: connection refused"),
@@ -226,10 +228,6 @@ mod tests {
 
     #[test]
     fn the_generated_values_of_others_do_not_explain_a_crash_without_calls() {
-        let crash = |name: &str| {
-            let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_recording::Subject::workload(name));
-            check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
-        };
         let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
         mark_dependents_inconclusive(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
         assert_eq!(results.map(|result| result.is_failed()), [false, false, true]);

@@ -87,15 +87,12 @@ impl Release {
             workloads.retain(|workload| !is_workload(hook, workload));
         }
         let endpoints = endpoints(&system, &objects);
-        let undeclared_ports = undeclared_ports(&objects, listens_on).into();
-        let workloads = workloads.into();
-        let deployed = objects.clone().into();
         Self {
             given: system.given.as_deref().unwrap_or_else(|| system.known_objects()).into(),
-            workloads,
+            workloads: workloads.into(),
             endpoints,
-            undeclared_ports,
-            deployed,
+            undeclared_ports: undeclared_ports(&objects, listens_on).into(),
+            deployed: objects.clone().into(),
             created: Arc::default(),
             search: None,
             of_charts,

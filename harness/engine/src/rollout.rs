@@ -4,7 +4,7 @@ use crate::context::InspectionContext;
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_checks::startup::{NotStarted, StartupCause};
 use gauntlet_cluster::ready::is_ready;
-use gauntlet_cluster::startup::{Existing, Problem, problems};
+use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_recording::{Check, Subject};
 use k8s_openapi::api::core::v1::Pod;
@@ -22,19 +22,13 @@ impl InspectionContext {
     /// Like [`Self::check_steady_state`], after a rollout was triggered. An unschedulable pod fails the check early
     /// only on simulated clusters, because real clusters may add nodes.
     pub async fn check_rollout(&self, check: &Check, within: Duration) -> bool {
-        tokio::select! {
-            is_steady = self.check_steady_state(check, within) => is_steady,
-            stuck = self.await_stuck(), if self.cluster().is_simulated() => {
-                let Unscheduled { workload, pod, message } = stuck;
-                let cause = StartupCause::NotScheduled { message };
-                let finding = NotStarted { pod: Some(pod), ..NotStarted::new(cause) };
-                self.check_step(&check.named(STEADY_STATE).about(Subject::workload(workload)), Err(finding.into()))
-            }
-            Problem { workload, pod, cause, .. } = self.await_volume_in_use() => {
-                let finding = NotStarted { pod, ..NotStarted::new(cause) };
-                self.check_step(&check.named(STEADY_STATE).about(Subject::workload(workload.name)), Err(finding.into()))
-            }
-        }
+        let Problem { workload, pod, cause, .. } = tokio::select! {
+            is_steady = self.check_steady_state(check, within) => return is_steady,
+            problem = self.await_stuck(), if self.cluster().is_simulated() => problem,
+            problem = self.await_volume_in_use() => problem,
+        };
+        let finding = NotStarted { pod, ..NotStarted::new(cause) };
+        self.check_step(&check.named(STEADY_STATE).about(Subject::workload(workload.name)), Err(finding.into()))
     }
 
     async fn await_volume_in_use(&self) -> Problem {
@@ -51,15 +45,14 @@ impl InspectionContext {
         }
     }
 
-    async fn await_stuck(&self) -> Unscheduled {
+    async fn await_stuck(&self) -> Problem {
         let mut changes = self.view().changes();
         let mut since = None;
         loop {
             changes.mark_unchanged();
             let snapshot = self.view().snapshot();
             let serving = self.workloads.iter().filter(|workload| workload.is_serving());
-            let pods =
-                serving.flat_map(|workload| workload.pods(&snapshot).map(|pod| (workload.name.as_str(), &**pod)));
+            let pods = serving.flat_map(|workload| workload.pods(&snapshot).map(move |pod| (workload, &**pod)));
             let stuck = unscheduled(&pods.collect::<Vec<_>>());
             since = stuck.as_ref().map(|_| since.unwrap_or_else(Instant::now));
             let until = since.unwrap_or_else(Instant::now) + STUCK_AFTER + longest_min_ready(&snapshot);
@@ -73,27 +66,18 @@ impl InspectionContext {
     }
 }
 
-#[derive(Debug, PartialEq, Eq)]
-struct Unscheduled {
-    workload: String,
-    pod: String,
-    /// The scheduler's message.
-    message: String,
-}
-
 /// Finds an unschedulable pod. Returns `None` while any other pod is starting or terminating, because capacity may then
-/// be freed soon. Each pod is paired with its workload's name.
-fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
-    let unscheduled_pod = |(workload, pod): &(&str, &Pod)| {
+/// be freed soon. Each pod is paired with its workload.
+fn unscheduled(pods: &[(&WorkloadRef, &Pod)]) -> Option<Problem> {
+    let unscheduled_pod = |(workload, pod): &(&WorkloadRef, &Pod)| {
         let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
         let refused = conditions.find(|condition| {
             condition.type_ == "PodScheduled" && condition.reason.as_deref() == Some("Unschedulable")
         })?;
-        let message = refused.message.clone().unwrap_or_default();
-        Some(Unscheduled { workload: (*workload).to_owned(), pod: pod.name_any(), message })
+        let cause = StartupCause::NotScheduled { message: refused.message.clone().unwrap_or_default() };
+        Some(Problem { workload: WorkloadRef::clone(workload), pod: Some(pod.name_any()), container: None, cause })
     };
-    let unready: Option<Vec<Unscheduled>> =
-        pods.iter().filter(|(_, pod)| !is_ready(pod)).map(unscheduled_pod).collect();
+    let unready: Option<Vec<Problem>> = pods.iter().filter(|(_, pod)| !is_ready(pod)).map(unscheduled_pod).collect();
     unready?.into_iter().next()
 }
 
@@ -124,9 +108,10 @@ mod tests {
                 json!({"name": state, "deletionTimestamp": (state == 'l').then_some("2026-01-01T00:00:00Z")});
             serde_json::from_value(json!({"metadata": metadata, "status": {"conditions": [condition]}})).unwrap()
         };
+        let web = WorkloadRef::new("Deployment", "shop", "web");
         for (states, is_stuck) in [("rru", true), ("ruu", true), ("rsu", false), ("rlu", false), ("rr", false)] {
             let pods: Vec<Pod> = states.chars().map(pod).collect();
-            let pods: Vec<(&str, &Pod)> = pods.iter().map(|pod| ("web", pod)).collect();
+            let pods: Vec<(&WorkloadRef, &Pod)> = pods.iter().map(|pod| (&web, pod)).collect();
             assert_eq!(unscheduled(&pods).is_some(), is_stuck, "{states}");
         }
     }

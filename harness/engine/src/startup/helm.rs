@@ -145,15 +145,9 @@ impl HelmRun<'_> {
             let created = hooks.created(&snapshot);
             let start = Start { workloads: &workloads, ..self.start };
             logs.read_progress(&start, &snapshot, &mut startup).await;
-            let mut certain = startup.permanent_problems(
-                Instant::now(),
-                &workloads,
-                &snapshot,
-                &start.problems(&snapshot, &existing),
-            );
-            if start.is_any_tolerated(&mut startup, &certain, &snapshot).await {
-                certain.retain(|problem| !problem.is_crash());
-            }
+            let present = start.problems(&snapshot, &existing);
+            let mut certain = startup.permanent_problems(Instant::now(), &workloads, &snapshot, &present);
+            start.tolerate_crashes(&mut startup, &mut certain, &snapshot).await;
             certain.extend(startup.stalled_problems(Instant::now(), &workloads, &snapshot, &existing));
             if let Some(problem) = certain.into_iter().find(|problem| created.contains_key(&problem.workload)) {
                 return problem;

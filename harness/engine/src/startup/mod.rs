@@ -33,13 +33,12 @@ use gauntlet_manifests::resolved_image::ResolvedImage;
 use gauntlet_manifests::{list, room};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::OverlayContract;
-use gauntlet_recording::event::{Event, Stage};
+use gauntlet_recording::event::Stage;
 use gauntlet_recording::{Check, CheckResult, Redactor, Subject};
 use k8s_openapi::api::core::v1::Pod;
 use logs::StartLogs;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -72,15 +71,6 @@ pub enum StartupFailure {
     Error(Error),
 }
 
-impl fmt::Display for StartupFailure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Error(error) => error.fmt(f),
-            Self::Failed(results) => write!(f, "the deployment does not come up: {results:?}"),
-        }
-    }
-}
-
 impl From<Error> for StartupFailure {
     fn from(error: Error) -> Self {
         Self::Error(error)
@@ -94,15 +84,13 @@ impl From<Error> for StartupFailure {
 /// an error event.
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
-    let failed = |problem| {
-        result(scenario, deployment, problem, Outcome::Failed, &Evidence::default(), StartupDelays::default())
-    };
-    let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(failed).collect();
+    let missing = image_failures::missing(release).into_iter();
+    let missing: Vec<CheckResult> = missing.map(|problem| foreseen(scenario, deployment, problem)).collect();
     if !missing.is_empty() {
         return Err(StartupFailure::Failed(missing));
     }
     let Some(error) = image_failures::unavailable(release) else { return Ok(()) };
-    emitter.emit(Event::Error { stage: Stage::Cluster, message: error.message.clone(), hints: error.hints.clone() });
+    emitter.error(Stage::Cluster, &error);
     Err(error.into())
 }
 
@@ -215,11 +203,7 @@ impl Start<'_> {
             let (awaited, present) = dependents_timer.judged(&all, all.problems(&snapshot, &existing)).await;
             let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
             certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
-            if self.is_any_tolerated(&mut startup, &certain, &snapshot).await {
-                // Ignore all crashes for now: the other programs may be crashing only because they need the delayed
-                // container.
-                certain.retain(|problem| !problem.is_crash());
-            }
+            self.tolerate_crashes(&mut startup, &mut certain, &snapshot).await;
             if certain.is_empty() {
                 if self.cluster.is_simulated()
                     && let Some((workload, driver)) = awaited_driver(self.workloads, &snapshot, &existing)
@@ -245,9 +229,9 @@ impl Start<'_> {
         }
     }
 
-    /// Whether any crashing container was affected by a delay of the cluster, such as a NetworkPolicy that took effect
-    /// late, and may therefore succeed at its next attempt.
-    async fn is_any_tolerated(&self, startup: &mut Startup, certain: &[Problem], snapshot: &Snapshot) -> bool {
+    /// Removes all crashes from `certain` if one container was affected by a delay of the cluster, such as a
+    /// NetworkPolicy that took effect late. It may succeed at its next attempt, and the others may only need it.
+    async fn tolerate_crashes(&self, startup: &mut Startup, certain: &mut Vec<Problem>, snapshot: &Snapshot) {
         let mut is_tolerated = false;
         for crash in certain.iter().filter(|problem| problem.is_crash()) {
             let Some(pod) = &crash.pod else { continue };
@@ -255,7 +239,7 @@ impl Start<'_> {
             is_tolerated |= startup.is_tolerated(Instant::now(), crash, &delays)
                 || may_be_too_early(crash, snapshot, &late_policies(self.cluster).await);
         }
-        is_tolerated
+        certain.retain(|problem| !(is_tolerated && problem.is_crash()));
     }
 
     fn problems(&self, snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
@@ -551,6 +535,11 @@ pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResul
     check.failed(NotAccepted { messages: refusals.map(|refusal| (refusal.object, refusal.message)).collect() })
 }
 
+/// The failed result for a problem that is certain before any pod has run.
+fn foreseen(scenario: &str, deployment: OverlayContract<'_>, problem: Problem) -> CheckResult {
+    result(scenario, deployment, problem, Outcome::Failed, &Evidence::default(), StartupDelays::default())
+}
+
 fn result(
     scenario: &str,
     deployment: OverlayContract<'_>,
@@ -609,14 +598,7 @@ mod tests {
         let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
-            let result = result(
-                "redis.failover",
-                deployment,
-                problem,
-                Outcome::Failed,
-                &Evidence::default(),
-                StartupDelays::default(),
-            );
+            let result = foreseen("redis.failover", deployment, problem);
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_recording::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_recording::Verdict::Failed);

@@ -1,12 +1,10 @@
 //! Waits for one part of a deployment to start, such as a sync wave, before the rest is applied.
 
-use super::{Start, StartupDelays, StartupFailure, result};
-use crate::evidence::Evidence;
+use super::{Start, StartupFailure, foreseen};
 use crate::phases::{input_of, is_synced};
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_findings::Outcome;
 use gauntlet_manifests::{Manifest, deadlock};
 
 #[derive(Default)]
@@ -63,14 +61,7 @@ impl Start<'_> {
             {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
-                let mut result = result(
-                    self.scenario,
-                    deployment,
-                    problem,
-                    Outcome::Failed,
-                    &Evidence::default(),
-                    StartupDelays::default(),
-                );
+                let mut result = foreseen(self.scenario, deployment, problem);
                 result.finding =
                     result.finding.hint("Argo CD applies its source only later: move that to an earlier wave");
                 results.push(result);
