@@ -70,10 +70,7 @@ pub fn check(
     min_successes: u64,
     select: impl Fn(&Attempt) -> bool,
 ) -> Report {
-    let is_selected_and_recent = |attempt: &&Attempt| {
-        let end = attempt.completed.map_or(u64::MAX, |at| at.wall_us);
-        select(attempt) && end >= from_us
-    };
+    let is_selected_and_recent = |attempt: &&Attempt| select(attempt) && under_way(attempt).1 >= from_us;
     let attempts: Vec<&Attempt> = history.attempts.iter().filter(is_selected_and_recent).collect();
     let mut by_group: BTreeMap<OperationGroup, Vec<&Attempt>> = BTreeMap::new();
     for attempt in &attempts {
@@ -244,8 +241,7 @@ fn gaps(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Vec<Gap> {
 }
 
 fn last_activity(attempts: &[&Attempt]) -> u64 {
-    let end = |attempt: &&Attempt| attempt.ended_us();
-    attempts.iter().map(end).max().unwrap_or(0)
+    attempts.iter().map(|attempt| attempt.ended_us()).max().unwrap_or(0)
 }
 
 /// The longest time within `gap` in which no attempt was in flight, in microseconds.

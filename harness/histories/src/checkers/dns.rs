@@ -83,13 +83,12 @@ mod tests {
 
     const SECOND: u64 = 1_000_000;
 
+    fn pod(address: Option<&str>, since_us: u64) -> PodAddress {
+        PodAddress { pod: "db-0".into(), address: address.map(str::to_owned), since_us }
+    }
+
     #[test]
     fn a_name_is_stale_while_its_pod_is_ready_at_another_address() {
-        let pod = |address: Option<&str>, since_us| PodAddress {
-            pod: "db-0".into(),
-            address: address.map(str::to_owned),
-            since_us,
-        };
         let pods = [pod(Some("10.0.0.1"), 0), pod(None, 10), pod(Some("10.0.0.2"), 14)];
         let gap = Gap { from_us: 10, to_us: 45, untried_us: 0 };
         for (name, addresses, at_us, expected) in [
@@ -111,7 +110,7 @@ mod tests {
 
     #[test]
     fn only_a_cached_answer_whose_expiry_ends_the_gap_explains_it() {
-        let pods = [PodAddress { pod: "db-0".into(), address: Some("10.0.0.2".into()), since_us: 5 * SECOND }];
+        let pods = [pod(Some("10.0.0.2"), 5 * SECOND)];
         for (why, wrong_until, gap_until, expected) in [
             ("clients are served once it expires", 30, 33, Some(25)),
             ("the store stays down", 22, 40, None),
@@ -126,11 +125,8 @@ mod tests {
 
     #[test]
     fn stale_answers_join_the_gaps_of_a_pod_that_is_recreated_twice() {
-        let pods = [(34, None), (43, Some("b")), (55, None), (65, Some("c"))].map(|(since, address)| PodAddress {
-            pod: "db-0".into(),
-            address: address.map(str::to_owned),
-            since_us: since * SECOND,
-        });
+        let pods = [(34, None), (43, Some("b")), (55, None), (65, Some("c"))]
+            .map(|(since, address)| pod(address, since * SECOND));
         let lookup = |at| Observation::Lookup { name: "db-0.db".into(), addresses: vec![], at_us: at * SECOND };
         let history = History { observations: (35..=86).map(lookup).collect(), ..History::default() };
         let gap = Gap { from_us: 34 * SECOND, to_us: 88 * SECOND, untried_us: 0 };

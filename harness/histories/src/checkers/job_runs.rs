@@ -25,39 +25,26 @@ pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
             by_job.insert(job, runs);
         }
     }
-    let anomalies = by_job.into_iter().filter_map(|(job, runs)| {
-        let Rerun { at_us, after_end } = first_unnecessary_rerun(runs, faults)?;
-        Some(Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end })
-    });
-    anomalies.collect()
-}
-
-/// An unnecessary run of a job.
-struct Rerun {
-    at_us: u64,
-    /// Whether the job had already completed.
-    after_end: bool,
+    by_job.into_iter().filter_map(|(job, runs)| first_unnecessary_rerun(job, runs, faults)).collect()
 }
 
 /// A job's first unnecessary rerun.
-fn first_unnecessary_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Rerun> {
+fn first_unnecessary_rerun(job: &str, runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Anomaly> {
     let mut runs = runs.to_vec();
     runs.sort_unstable();
     let as_unnecessary_rerun = |(index, run_to_check): (usize, &JobRun)| {
         let at_us = run_to_check.began_us;
+        let rerun = |after_end| Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end };
         let earlier_runs = &runs[..index];
         if earlier_runs.iter().any(|run| was_completion_known(run, run_to_check, faults.unwrap_or_default())) {
-            return Some(Rerun { at_us, after_end: true });
+            return Some(rerun(true));
         }
         let still_holds_job = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
         // A fault between the start of the earlier run and the start of this run may have ended the earlier run.
         let was_interrupted = |run: &JobRun| {
             faults.is_none_or(|faults| faults.iter().any(|fault| fault.from_us <= at_us && run.began_us <= fault.to_us))
         };
-        earlier_runs
-            .iter()
-            .any(|run| still_holds_job(run) && !was_interrupted(run))
-            .then_some(Rerun { at_us, after_end: false })
+        earlier_runs.iter().any(|run| still_holds_job(run) && !was_interrupted(run)).then(|| rerun(false))
     };
     runs.iter().enumerate().find_map(as_unnecessary_rerun)
 }

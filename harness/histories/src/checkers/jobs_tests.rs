@@ -3,7 +3,6 @@
 use super::*;
 use crate::checkers::sentences::Insufficient;
 use crate::checkers::testing::{history, job, submit};
-use gauntlet_findings::Finding;
 
 fn judge(attempts: Vec<crate::history::Attempt>, jobs: Vec<Observation>) -> Report {
     check(&history(attempts, jobs, Dump::Jobs), 0)
@@ -108,10 +107,8 @@ fn only_the_allowed_share_of_the_last_jobs_may_fail() {
         (&[], false),
     ] {
         let jobs = states.iter().zip(0..).map(|(state, at)| {
-            let job = format!("job-{at}");
-            let state = state.map(str::to_owned);
-            let submitted = submit(&job, &job, at, Outcome::Ok);
-            (submitted, Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] })
+            let id = format!("job-{at}");
+            (submit(&id, &id, at, Outcome::Ok), job(&id, *state, true, 1))
         });
         let (submitted, seen) = jobs.unzip();
         assert_eq!(last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).is_none(), holds, "{states:?}");
@@ -121,9 +118,7 @@ fn only_the_allowed_share_of_the_last_jobs_may_fail() {
 #[test]
 fn a_last_job_that_was_not_looked_up_has_not_failed() {
     for (state_of_other, is_open) in [("done", true), ("failed", false)] {
-        let job = "b".to_owned();
-        let state = Some(state_of_other.to_owned());
-        let seen = vec![Observation::JobState { job, state, terminal: true, ends: 1, runs: vec![] }];
+        let seen = vec![job("b", Some(state_of_other), true, 1)];
         let submitted = vec![submit("a", "a", 0, Outcome::Ok), submit("b", "b", 1, Outcome::Ok)];
         let finding = last_not_done(&history(submitted, seen, Dump::Jobs), "done", 4, 25).unwrap();
         assert_eq!(finding.is::<Insufficient>(), is_open, "{state_of_other}");

@@ -92,7 +92,7 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
 
 /// Returns, for each message id, the sequence numbers at which the message was found, in ascending order. Each number
 /// is listed once: a message that was seen twice at the same sequence number was read twice, not stored twice.
-fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>> {
+pub(super) fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>> {
     let mut stored: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     for observation in &history.observations {
         if let Observation::Message { stream: name, sequence, msg_id } = observation
@@ -176,9 +176,8 @@ impl Report {
         let mut message_by_sequence = HashMap::new();
         for (sequence, msg_id) in positions(stored) {
             if let Some(other) = message_by_sequence.insert(sequence, msg_id) {
-                let position = Item::Sequence { sequence };
                 self.findings.push(Anomaly::SharedPosition {
-                    position,
+                    position: Item::Sequence { sequence },
                     first: message(other),
                     second: message(msg_id),
                 });

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::TimeWindow;
 use super::anomaly::{Anomaly, Conclusion, Counted, Shortfall};
 use super::order::Clock;
+use super::{TimeWindow, nats};
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
 
@@ -98,7 +98,7 @@ fn confirmed(clock: &Clock<'_>, acks: &[(u64, &Attempt)], tolerated: &[TimeWindo
 }
 
 fn is_tolerated(at_us: u64, tolerated: &[TimeWindow]) -> bool {
-    tolerated.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
+    tolerated.iter().any(|span| span.contains(at_us))
 }
 
 /// Returns lower bounds for the ack floor, as `(time, sequence)` pairs. By `time`, the server had confirmed the
@@ -197,8 +197,7 @@ impl Report {
             self.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
         }
         let acks: BTreeSet<u64> = acks.iter().map(|(sequence, _)| *sequence).collect();
-        let stored: BTreeSet<u64> =
-            history.observations.iter().filter_map(|observation| stored(observation, stream)).collect();
+        let stored: BTreeSet<u64> = nats::stored(history, stream).into_values().flatten().collect();
         for sequence in stored.difference(&acks) {
             self.findings.push(Anomaly::Undelivered { what: Item::MessageAt { sequence: *sequence } });
         }
@@ -243,13 +242,6 @@ fn stays_below(required_floor: u64, low: &Floor, later: &[Floor], final_floor: O
 fn final_floor(observation: &Observation, stream: &str, consumer: &str) -> Option<u64> {
     match observation {
         Observation::Consumer { stream: s, consumer: c, floor, .. } if s == stream && c == consumer => Some(*floor),
-        _ => None,
-    }
-}
-
-fn stored(observation: &Observation, stream: &str) -> Option<u64> {
-    match observation {
-        Observation::Message { stream: of, sequence, .. } if of == stream => Some(*sequence),
         _ => None,
     }
 }

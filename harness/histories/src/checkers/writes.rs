@@ -4,7 +4,7 @@
 //! may lose plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract says how many
 //! may be lost. A write counts as plain if fewer replicas confirmed it than its `WAIT` asked for.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
@@ -70,17 +70,20 @@ impl Report {
 pub fn check(history: &History, needs: Needs) -> Report {
     let mut report = Report::default();
     let clock = Clock::new(history);
-    let values = read_back(history);
+    let mut values = read_back(history);
     for (key, writes) in writes_by_key(history) {
         for write in &writes {
             report.count(write);
         }
-        match values.get(key) {
-            Some(found) => report.judge_key(&clock, key, &writes, found.as_deref()),
+        match values.remove(key) {
+            Some(found) => report.judge_key(&clock, key, &writes, found),
             None => report.unread += writes.iter().filter(|write| write.attempt.is_ok()).count() as u64,
         }
     }
-    report.phantoms.extend(unwritten_keys(history, &values));
+    // No client has written the remaining keys.
+    for (key, found) in values {
+        report.judge_key(&clock, key, &[], found);
+    }
     report.require(needs, history);
     report
 }
@@ -112,28 +115,14 @@ fn confirmed(attempt: &Attempt, wait: Option<u32>) -> bool {
 }
 
 /// The last value seen of every key that was read.
-fn read_back(history: &History) -> HashMap<&str, Option<String>> {
-    let mut values = HashMap::new();
+fn read_back(history: &History) -> BTreeMap<&str, Option<&str>> {
+    let mut values = BTreeMap::new();
     for observation in &history.observations {
         if let Observation::Value { key, value, .. } = observation {
-            values.insert(key.as_str(), value.clone());
+            values.insert(key.as_str(), value.as_deref());
         }
     }
     values
-}
-
-fn unwritten_keys(history: &History, values: &HashMap<&str, Option<String>>) -> Vec<Anomaly> {
-    let written = writes_by_key(history);
-    let mut phantoms: Vec<_> = values
-        .iter()
-        .filter(|(key, _)| !written.contains_key(*key))
-        .filter_map(|(key, value)| {
-            let found = Item::Value { value: value.clone()? };
-            Some(Anomaly::Phantom { what: Item::Key { key: (*key).to_owned() }, found, refused: false })
-        })
-        .collect();
-    phantoms.sort();
-    phantoms
 }
 
 impl Report {

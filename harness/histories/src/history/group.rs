@@ -1,22 +1,28 @@
 //! Groups of operations in a history that fail together.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(
+    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, schemars::JsonSchema, strum::Display,
+)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(with = "String")]
 pub enum OperationGroup {
     /// A shard of a store, by the address of its first primary.
+    #[strum(to_string = "shard:{0}")]
     Shard(String),
     /// Publishes to a stream.
+    #[strum(to_string = "stream:{0}")]
     Stream(String),
     /// Fetches and acknowledgements of the durable consumer of a stream.
+    #[strum(to_string = "consumer:{0}")]
     Consumer(String),
     /// Queries for that consumer's ack floor.
+    #[strum(to_string = "consumer-floor:{0}")]
     ConsumerFloor(String),
     /// All operations on one Service or store.
+    #[strum(to_string = "service:{0}")]
     Service(String),
 }
 
@@ -51,19 +57,6 @@ impl OperationGroup {
             Self::ConsumerFloor(stream) => format!("state of the consumer of {stream}"),
             Self::Service(name) => name.clone(),
         }
-    }
-}
-
-impl fmt::Display for OperationGroup {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (prefix, name) = match self {
-            Self::Shard(name) => ("shard", name),
-            Self::Stream(name) => ("stream", name),
-            Self::Consumer(name) => ("consumer", name),
-            Self::ConsumerFloor(name) => ("consumer-floor", name),
-            Self::Service(name) => ("service", name),
-        };
-        write!(f, "{prefix}:{name}")
     }
 }
 
