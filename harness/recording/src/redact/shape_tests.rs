@@ -2,9 +2,76 @@
 
 use super::Redactor;
 
+#[track_caller]
+fn assert_redacted(cases: &[(&str, &str)]) {
+    for (text, redacted) in cases {
+        assert_eq!(Redactor::default().text(text), *redacted);
+    }
+}
+
+#[track_caller]
+fn assert_kept(texts: &[&str]) {
+    for text in texts {
+        assert_eq!(Redactor::default().text(text), *text);
+    }
+}
+
+#[test]
+fn secret_like_text_is_redacted() {
+    assert_redacted(&[
+        ("redis://:hunter2@redis:6379/0", "redis://:REDACTED@redis:6379/0"),
+        ("nats://user:pa/ss@nats:4222", "nats://user:REDACTED@nats:4222"),
+        ("nats://s3cr3t@nats:4222", "nats://REDACTED@nats:4222"),
+        ("Authorization: Bearer abcdef123456.x-y", "Authorization: Bearer REDACTED"),
+        ("authorization: Basic dXNlcjpwdw==", "authorization: Basic REDACTED"),
+        ("{\"password\":\"a b\",\"x\":1}", "{\"password\":\"REDACTED\",\"x\":1}"),
+        ("{\\\"password\\\":\\\"a b\\\"}", "{\\\"password\\\":\\\"REDACTED\\\"}"),
+        ("REDIS_PASSWORD=hunter2 NODE=a", "REDIS_PASSWORD=REDACTED NODE=a"),
+        ("SIGNING_KEY=abcdefgh", "SIGNING_KEY=REDACTED"),
+        ("api_key: 'k-1'", "api_key: 'REDACTED'"),
+        ("apiKey = k-1, x", "apiKey = REDACTED, x"),
+        ("dial --token abcdef --verbose", "dial --token REDACTED --verbose"),
+        ("redis-server --requirepass hunter2", "redis-server --requirepass REDACTED"),
+        ("requirepass hunter2", "requirepass REDACTED"),
+        ("primaryauth hunter2", "primaryauth REDACTED"),
+        ("tls-key-file-pass hunter2", "tls-key-file-pass REDACTED"),
+        ("sentinel auth-pass orders hunter2", "sentinel auth-pass orders REDACTED"),
+        ("sentinel sentinel-pass hunter2", "sentinel sentinel-pass REDACTED"),
+        ("SENTINEL SET orders auth-pass hunter2", "SENTINEL SET orders auth-pass REDACTED"),
+        ("redis-cli -h a -a hunter2 PING", "redis-cli -h a -a REDACTED PING"),
+        ("user app on >hunter2 ~* +@all", "user app on >REDACTED ~* +@all"),
+        ("got eyJhbGciOiJI.eyJzdWIiOiIx.c2ln today", "got REDACTED today"),
+        ("a\n-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\nb", "a\nREDACTED\nb"),
+        ("-----BEGIN PRIVATE KEY-----\nMHcC, and then it was cut", "REDACTED"),
+    ]);
+}
+
+#[test]
+fn mentions_of_secrets_are_kept() {
+    assert_kept(&[
+        "secret \"orders-tls\" not found",
+        "secretName: orders-tls",
+        "tokenExpirationSeconds: 3607",
+        "couldn't find key redis-password in Secret shop/orders",
+        "redis-cli -a $REDIS_PASSWORD ping",
+        "password: $(REDIS_PASSWORD)",
+        "password_file: /run/secrets/redis",
+        "--no-auth-warning --cluster create",
+        "--tls-auth-clients no",
+        "NOAUTH Authentication required.",
+        "http://orders:8080/path:with@sign",
+        "token: invalid",
+        "automountServiceAccountToken: false",
+        "MountVolume.SetUp failed for volume \"kube-api-access-token\" : failed to sync",
+        "2026-01-02T03:04:05Z user-7 subscribed to a@b",
+        "sha256:0123456789abcdef",
+        "secret:\n  secretName: orders",
+    ]);
+}
+
 #[test]
 fn named_values_are_redacted_exactly_to_their_end() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("password=abc,rest-9", "password=REDACTED"),
         (r#"environment variable has null: "A=b\x00\"c""#, r#"environment variable has null: "A=REDACTED""#),
         ("password=abc&rest-9", "password=REDACTED"),
@@ -44,14 +111,12 @@ fn named_values_are_redacted_exactly_to_their_end() {
         ("- token: >\n    one\n  user: x\n", "- token: >\n    REDACTED\n  user: x\n"),
         ("script: |\n  one\n", "script: |\n  one\n"),
         ("<password>abc</password>", "<password>REDACTED</password>"),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn secrets_in_server_logs_and_sql_are_redacted() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("login with password hunterGammaRoad", "login with password REDACTED"),
         ("login with password failed", "login with password failed"),
         ("CREATE USER a IDENTIFIED BY 'PqzPptEJ'", "CREATE USER a IDENTIFIED BY 'REDACTED'"),
@@ -63,14 +128,12 @@ fn secrets_in_server_logs_and_sql_are_redacted() {
         ("/f?X-Amz-Signature=c87009e8&x=1", "/f?X-Amz-Signature=REDACTED&x=1"),
         ("admin:$apr1$cnqcMUP6$n0a0uARxlNtencYFJEeAgY", "admin:REDACTED"),
         ("https://outlook.office.com/webhook/4i9D@x/y", "https://outlook.office.com/webhook/REDACTED"),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn url_credentials_are_redacted_despite_special_characters() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("redis://:/pw@h:6379", "redis://:REDACTED@h:6379"),
         ("redis://:12345/pw@h", "redis://:REDACTED@h"),
         ("redis://u:ab@rest@h", "redis://u:REDACTED@h"),
@@ -82,14 +145,12 @@ fn url_credentials_are_redacted_despite_special_characters() {
         ("http://[::1]:8080/a@b", "http://[::1]:8080/a@b"),
         ("redis://:$(PASS)@h", "redis://:$(PASS)@h"),
         ("redis://h:6379/0?name=a@b", "redis://h:6379/0?name=a@b"),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn secrets_in_commands_and_cookies_are_redacted() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("AUTH abc9", "AUTH REDACTED"),
         ("W16 AUTH app abc-9", "W16 AUTH app REDACTED"),
         ("127.0.0.1:6379> AUTH hunter", "127.0.0.1:6379> AUTH REDACTED"),
@@ -102,9 +163,7 @@ fn secrets_in_commands_and_cookies_are_redacted() {
         ("curl -s --user admin:abc http://x", "curl -s --user REDACTED http://x"),
         ("mysql -h db -pabc shop", "mysql -h db -pREDACTED shop"),
         ("{\"auths\":{\"r\":{\"auth\":\"dXNlcjpwdzEyMw==\"}}}", "{\"auths\":{\"r\":{\"auth\":\"REDACTED\"}}}"),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
@@ -132,7 +191,7 @@ fn keys_and_tokens_are_redacted_by_format() {
 
 #[test]
 fn secrets_in_headers_and_sentences_are_redacted() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("Authorization: \"ApiKey abcdefg\"", "Authorization: \"ApiKey REDACTED\""),
         ("proxy_set_header Authorization \"Basic abcdefg\";", "proxy_set_header Authorization \"Basic REDACTED\";"),
         ("[\"Authorization\", \"Splunk abcdefg\"]", "[\"Authorization\", \"Splunk REDACTED\"]"),
@@ -158,9 +217,7 @@ fn secrets_in_headers_and_sentences_are_redacted() {
             "\u{1b}[32mpassword\u{1b}[0m=\u{1b}[33mabc\u{1b}[0m x",
             "\u{1b}[32mpassword\u{1b}[0m=\u{1b}[33mREDACTED\u{1b}[0m x",
         ),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
@@ -183,18 +240,16 @@ fn unquoted_secrets_in_log_messages_are_redacted() {
             assert_eq!(Redactor::default().text(&redacted), redacted, "redaction is idempotent");
         }
     }
-    for (text, redacted) in [
+    assert_redacted(&[
         ("login with password hunter refused", "login with password REDACTED refused"),
         ("wrong password hunter for user bob", "wrong password REDACTED for user bob"),
         ("token hunter was rejected", "token REDACTED was rejected"),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn sentences_about_secrets_stay() {
-    for text in [
+    assert_kept(&[
         "wrong password for user bob",
         "password authentication failed for user \"bob\"",
         "token has expired",
@@ -214,14 +269,12 @@ fn sentences_about_secrets_stay() {
         "password scram-sha-256 is not supported",
         "got token user=bob1234567",
         "connecting with password ${dbPassword}, retrying",
-    ] {
-        assert_eq!(Redactor::default().text(text), text);
-    }
+    ]);
 }
 
 #[test]
 fn name_value_pairs_and_arguments_are_redacted() {
-    for (text, redacted) in [
+    assert_redacted(&[
         (r#"{"name":"DB_PASSWORD","value":"a b"}"#, r#"{"name":"DB_PASSWORD","value":"REDACTED"}"#),
         (r#"{\"name\":\"DB_PASSWORD\",\"value\":\"ab\"}"#, r#"{\"name\":\"DB_PASSWORD\",\"value\":\"REDACTED\"}"#),
         (r#"{"name":"LOG_LEVEL","value":"debug"}"#, r#"{"name":"LOG_LEVEL","value":"debug"}"#),
@@ -237,14 +290,12 @@ fn name_value_pairs_and_arguments_are_redacted() {
         ("mysql -p qVbydATzVAvt shop", "mysql -p REDACTED shop"),
         (r#"["mysql","-p","qVbydATzVAvt"]"#, r#"["mysql","-p","REDACTED"]"#),
         (r#"["mysql","-p","shop"]"#, r#"["mysql","-p","shop"]"#),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn webhook_urls_are_redacted_except_for_the_service() {
-    for (text, redacted) in [
+    assert_redacted(&[
         ("https://hooks.slack.com/services/T0AB/B0CD/xyz", "https://hooks.slack.com/services/REDACTED"),
         ("https://discord.com/api/webhooks/12345/abcdef", "https://discord.com/api/webhooks/REDACTED"),
         ("POST https://api.telegram.org/bot12345:abcde/sendMessage", "POST https://api.telegram.org/botREDACTED"),
@@ -253,14 +304,12 @@ fn webhook_urls_are_redacted_except_for_the_service() {
             "url='https://x.webhook.office.com/webhookb2/abc1@def2/x'",
             "url='https://x.webhook.office.com/webhookb2/REDACTED'",
         ),
-    ] {
-        assert_eq!(Redactor::default().text(text), redacted);
-    }
+    ]);
 }
 
 #[test]
 fn non_secrets_are_kept() {
-    for text in [
+    assert_kept(&[
         "login with password authentication",
         "using token from /var/run/secrets/token of pod orders-6d5f",
         "the password for shop/orders is missing",
@@ -293,7 +342,5 @@ fn non_secrets_are_kept() {
         "image redis:7@sha256:0123456789abcdef pulled for orders-6d5f-x2 on 10.0.0.1:6379",
         "keyspace db0:keys=1234,expires=0,avg_ttl=0",
         "stream ORDERS has 3 replicas, leader nats-0, key orders.created",
-    ] {
-        assert_eq!(Redactor::default().text(text), text);
-    }
+    ]);
 }

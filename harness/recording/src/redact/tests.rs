@@ -15,65 +15,6 @@ fn knowing(values: &[&str]) -> Redactor {
 }
 
 #[test]
-fn secret_like_text_is_redacted() {
-    let nothing = Redactor::default();
-    for (text, redacted) in [
-        ("redis://:hunter2@redis:6379/0", "redis://:REDACTED@redis:6379/0"),
-        ("nats://user:pa/ss@nats:4222", "nats://user:REDACTED@nats:4222"),
-        ("nats://s3cr3t@nats:4222", "nats://REDACTED@nats:4222"),
-        ("Authorization: Bearer abcdef123456.x-y", "Authorization: Bearer REDACTED"),
-        ("authorization: Basic dXNlcjpwdw==", "authorization: Basic REDACTED"),
-        ("{\"password\":\"a b\",\"x\":1}", "{\"password\":\"REDACTED\",\"x\":1}"),
-        ("{\\\"password\\\":\\\"a b\\\"}", "{\\\"password\\\":\\\"REDACTED\\\"}"),
-        ("REDIS_PASSWORD=hunter2 NODE=a", "REDIS_PASSWORD=REDACTED NODE=a"),
-        ("SIGNING_KEY=abcdefgh", "SIGNING_KEY=REDACTED"),
-        ("api_key: 'k-1'", "api_key: 'REDACTED'"),
-        ("apiKey = k-1, x", "apiKey = REDACTED, x"),
-        ("dial --token abcdef --verbose", "dial --token REDACTED --verbose"),
-        ("redis-server --requirepass hunter2", "redis-server --requirepass REDACTED"),
-        ("requirepass hunter2", "requirepass REDACTED"),
-        ("primaryauth hunter2", "primaryauth REDACTED"),
-        ("tls-key-file-pass hunter2", "tls-key-file-pass REDACTED"),
-        ("sentinel auth-pass orders hunter2", "sentinel auth-pass orders REDACTED"),
-        ("sentinel sentinel-pass hunter2", "sentinel sentinel-pass REDACTED"),
-        ("SENTINEL SET orders auth-pass hunter2", "SENTINEL SET orders auth-pass REDACTED"),
-        ("redis-cli -h a -a hunter2 PING", "redis-cli -h a -a REDACTED PING"),
-        ("user app on >hunter2 ~* +@all", "user app on >REDACTED ~* +@all"),
-        ("got eyJhbGciOiJI.eyJzdWIiOiIx.c2ln today", "got REDACTED today"),
-        ("a\n-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\nb", "a\nREDACTED\nb"),
-        ("-----BEGIN PRIVATE KEY-----\nMHcC, and then it was cut", "REDACTED"),
-    ] {
-        assert_eq!(nothing.text(text), redacted);
-    }
-}
-
-#[test]
-fn mentions_of_secrets_are_kept() {
-    let nothing = Redactor::default();
-    for text in [
-        "secret \"orders-tls\" not found",
-        "secretName: orders-tls",
-        "tokenExpirationSeconds: 3607",
-        "couldn't find key redis-password in Secret shop/orders",
-        "redis-cli -a $REDIS_PASSWORD ping",
-        "password: $(REDIS_PASSWORD)",
-        "password_file: /run/secrets/redis",
-        "--no-auth-warning --cluster create",
-        "--tls-auth-clients no",
-        "NOAUTH Authentication required.",
-        "http://orders:8080/path:with@sign",
-        "token: invalid",
-        "automountServiceAccountToken: false",
-        "MountVolume.SetUp failed for volume \"kube-api-access-token\" : failed to sync",
-        "2026-01-02T03:04:05Z user-7 subscribed to a@b",
-        "sha256:0123456789abcdef",
-        "secret:\n  secretName: orders",
-    ] {
-        assert_eq!(nothing.text(text), text);
-    }
-}
-
-#[test]
 fn secret_value_is_redacted_in_any_context_and_encoding() {
     let secret = "pl4nted/se+cret\"1";
     let redactor = knowing(&[secret]);
