@@ -19,7 +19,7 @@ pub fn count(number: u64) -> String {
 
 /// Formats microseconds as seconds, as in `12 s` or `0.4 s`.
 pub fn seconds(us: u64) -> String {
-    HumanDuration(Duration::from_micros(us)).in_words()
+    human_duration(us).in_words()
 }
 
 /// Like [`seconds`], with more digits if the value exceeds the limit but would print the same: `5.02 s`.

@@ -439,13 +439,16 @@ impl MetricId {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Unit {
     #[serde(rename = "s")]
+    #[strum(to_string = "s")]
     Seconds,
     #[serde(rename = "%")]
+    #[strum(to_string = "%")]
     Percent,
     Writes,
     Messages,
@@ -456,15 +459,7 @@ pub enum Unit {
 
 impl Unit {
     pub fn symbol(self) -> &'static str {
-        match self {
-            Self::Seconds => "s",
-            Self::Percent => "%",
-            Self::Writes => "writes",
-            Self::Messages => "messages",
-            Self::Pods => "pods",
-            Self::Probes => "probes",
-            Self::Connections => "connections",
-        }
+        self.into()
     }
 }
 

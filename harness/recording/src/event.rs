@@ -253,30 +253,27 @@ impl Stage {
 }
 
 /// The phases of a scenario, in execution order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Phase {
+    #[strum(to_string = "steady state")]
     SteadyState,
+    #[strum(to_string = "baseline")]
     Control,
     Inject,
     Observe,
     Heal,
+    #[strum(to_string = "recover")]
     Recovery,
+    #[strum(to_string = "check")]
     Judge,
 }
 
 impl Phase {
     pub fn title(self) -> &'static str {
-        match self {
-            Self::SteadyState => "steady state",
-            Self::Control => "baseline",
-            Self::Inject => "inject",
-            Self::Observe => "observe",
-            Self::Heal => "heal",
-            Self::Recovery => "recover",
-            Self::Judge => "check",
-        }
+        self.into()
     }
 }
 

@@ -58,25 +58,29 @@ pub fn workload_key(namespace: &str, name: &str) -> String {
 }
 
 /// What a fault does to a pod.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Impact {
     /// The pod was shut down gracefully, with its stop signal and its grace period.
     Stopped,
     /// The pod was deleted without a grace period, and could be replaced at once.
     Killed,
     /// The pod's process was killed, and could not start until the fault was healed.
+    #[strum(to_string = "kept down")]
     KeptDown,
     /// One of the pod's processes was paused until the fault was healed.
     Paused,
     /// The pod's node lost power, and with it all data that was not synced to disk.
+    #[strum(to_string = "without power")]
     PoweredOff,
     /// The pod's node was frozen or disconnected. The pod's processes continued afterwards.
     Unreachable,
     /// The pod was partitioned from some pods, while others could still reach it.
     Partitioned,
     /// The pod kept running without something that it needs: outgoing calls, DNS, or free space on its volume.
+    #[strum(to_string = "impaired by the fault")]
     Impaired,
 }
 
@@ -98,15 +102,6 @@ impl Impact {
 
     /// The words for this impact in a sentence such as `db-0 was killed`.
     pub fn participle(self) -> &'static str {
-        match self {
-            Self::Stopped => "stopped",
-            Self::Killed => "killed",
-            Self::KeptDown => "kept down",
-            Self::Paused => "paused",
-            Self::PoweredOff => "without power",
-            Self::Unreachable => "unreachable",
-            Self::Partitioned => "partitioned",
-            Self::Impaired => "impaired by the fault",
-        }
+        self.into()
     }
 }

@@ -15,16 +15,14 @@ impl RunId {
     /// `unix_seconds` is the start time; `entropy` distinguishes runs started in the same second.
     pub fn new(unix_seconds: i64, entropy: u16) -> Self {
         let at = time::OffsetDateTime::from_unix_timestamp(unix_seconds).unwrap_or(time::OffsetDateTime::UNIX_EPOCH);
-        let date = at.date();
-        let clock = at.time();
         Self(format!(
             "{:04}{:02}{:02}-{:02}{:02}{:02}-{entropy:04x}",
-            date.year(),
-            u8::from(date.month()),
-            date.day(),
-            clock.hour(),
-            clock.minute(),
-            clock.second()
+            at.year(),
+            u8::from(at.month()),
+            at.day(),
+            at.hour(),
+            at.minute(),
+            at.second()
         ))
     }
 

@@ -101,16 +101,14 @@ pub struct FaultRecord {
 impl FaultRecord {
     /// A fault record without proofs yet.
     pub fn new(id: FaultId, description: impl Into<String>, control: Control) -> Self {
-        let effect = Proof::unchecked();
-        let healed = Proof::unchecked();
         Self {
             id,
             description: description.into(),
             at_ms: 0,
             interval: None,
             healing_ms: None,
-            effect,
-            healed,
+            effect: Proof::unchecked(),
+            healed: Proof::unchecked(),
             control,
         }
     }
@@ -189,9 +187,10 @@ impl Passed {
 }
 
 /// A scenario's verdict.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case", tag = "verdict")]
+#[strum(serialize_all = "lowercase")]
 pub enum Verdict {
     Passed(Passed),
     /// At least one check has failed, and the faults up to then were proven. A search fails with its findings.
@@ -282,12 +281,7 @@ impl Verdict {
 
     /// One word, as tables and reports show it.
     pub fn word(&self) -> &'static str {
-        match self {
-            Self::Passed(_) => "passed",
-            Self::Failed => "failed",
-            Self::Inconclusive { .. } => "inconclusive",
-            Self::Skipped { .. } => "skipped",
-        }
+        self.into()
     }
 
     /// Errors that kept Gauntlet from judging.

@@ -30,12 +30,15 @@ pub struct DatasetComparison {
     pub examples: Vec<Difference>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum DatasetItems {
     Keys,
     /// Messages and consumers, and also the streams that hold them.
+    #[strum(to_string = "streams, messages and consumers")]
     MessagesAndConsumers,
+    #[strum(to_string = "tables and sequences")]
     TablesAndSequences,
 }
 
@@ -56,7 +59,7 @@ impl std::fmt::Display for DatasetComparison {
 /// Describes how the test dataset differs after a restore, with examples.
 fn dataset(comparison: &DatasetComparison) -> String {
     let DatasetComparison { total, missing, changed, added, places, examples, .. } = comparison;
-    let all = format!("{} {}", count(*total as u64), items(comparison.items));
+    let all = format!("{} {}", count(*total as u64), comparison.items);
     if comparison.is_same() {
         return format!("all of {all}");
     }
@@ -65,14 +68,6 @@ fn dataset(comparison: &DatasetComparison) -> String {
     let places = places.join(", ");
     let examples = examples.iter().map(difference).collect::<Vec<String>>().join("; ");
     format!("of {all}, {missing} are missing and {changed} differ{added} ({places}): {examples}")
-}
-
-fn items(items: DatasetItems) -> &'static str {
-    match items {
-        DatasetItems::Keys => "keys",
-        DatasetItems::MessagesAndConsumers => "streams, messages and consumers",
-        DatasetItems::TablesAndSequences => "tables and sequences",
-    }
 }
 
 fn difference(difference: &Difference) -> String {

@@ -83,29 +83,38 @@ pub enum CellFinding {
 }
 
 /// Why a probe is inconclusive.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Doubt {
     /// Refused, which may be a closed port or a policy rejection.
+    #[strum(to_string = "refused, by the host or by a policy")]
     RefusedByHostOrPolicy,
+    #[strum(to_string = "the name was not resolved")]
     Unresolved,
+    #[strum(to_string = "the probe itself failed")]
     ProbeFailed,
     /// Timed out, and the target answered no other client either.
+    #[strum(to_string = "no answer, but the target answered no other client either")]
     NeverAnswered,
+    #[strum(to_string = "no answer, but the target had answered no other client before")]
     NotAnsweredBefore,
+    #[strum(to_string = "no answer, but the target answered no other client afterwards")]
     NotAnsweredAfter,
 }
 
 /// Why there was nothing to probe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum NotProbed {
+    #[strum(to_string = "not probed")]
     NoProbe,
     /// The Service does not offer this port.
+    #[strum(to_string = "the Service does not expose this port")]
     PortNotOffered,
     /// The source would connect to itself.
+    #[strum(to_string = "the source would connect to itself")]
     SourceIsDestination,
 }
 

@@ -1,6 +1,6 @@
 //! The sentences for cells of the network matrix: expected and observed results, and the effect of policies.
 
-use super::{Cell, CellFinding, Doubt, NotProbed, Tally};
+use super::{Cell, CellFinding, Tally};
 use gauntlet_findings::Outcome;
 use gauntlet_model::connections::effect::{ConnectionEnd, Effect, PolicyEffect};
 use gauntlet_model::contract::network::Expected;
@@ -40,28 +40,9 @@ pub fn finding(finding: Option<&CellFinding>) -> String {
         Some(CellFinding::Unexpected { count, of, example, seen }) => {
             format!("{count} of {of} probes, such as {example} ({seen})")
         }
-        Some(CellFinding::Unclear { example, doubt }) => format!("{example}: {}", self::doubt(*doubt)),
-        Some(CellFinding::NotProbed { reason }) => not_probed(*reason).to_owned(),
+        Some(CellFinding::Unclear { example, doubt }) => format!("{example}: {doubt}"),
+        Some(CellFinding::NotProbed { reason }) => reason.to_string(),
         Some(CellFinding::AsUnconfirmed) => "matches an unconfirmed table".to_owned(),
-    }
-}
-
-fn doubt(doubt: Doubt) -> &'static str {
-    match doubt {
-        Doubt::RefusedByHostOrPolicy => "refused, by the host or by a policy",
-        Doubt::Unresolved => "the name was not resolved",
-        Doubt::ProbeFailed => "the probe itself failed",
-        Doubt::NeverAnswered => "no answer, but the target answered no other client either",
-        Doubt::NotAnsweredBefore => "no answer, but the target had answered no other client before",
-        Doubt::NotAnsweredAfter => "no answer, but the target answered no other client afterwards",
-    }
-}
-
-fn not_probed(reason: NotProbed) -> &'static str {
-    match reason {
-        NotProbed::NoProbe => "not probed",
-        NotProbed::PortNotOffered => "the Service does not expose this port",
-        NotProbed::SourceIsDestination => "the source would connect to itself",
     }
 }
 

@@ -57,7 +57,7 @@ pub fn series(history: &History, client: &str, part: &str) -> Vec<Series> {
 }
 
 fn end_ms(attempt: &Attempt) -> u64 {
-    attempt.completed.unwrap_or(attempt.invoked).wall_us / 1000
+    attempt.ended_us() / 1000
 }
 
 fn fold(attempts: &[&Attempt], client: &str, part: &str, from_ms: u64, steps: usize) -> Series {
