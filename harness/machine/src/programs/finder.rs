@@ -226,7 +226,7 @@ pub fn find(name: &str) -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::programs::source::upstream::tests::{serving, serving_after};
+    use crate::programs::source::upstream::tests::serving;
     use std::sync::atomic::Ordering;
 
     const PROGRAM: &[u8] = b"#!/bin/sh\necho tool 1.2.3\n";
@@ -263,7 +263,7 @@ mod tests {
     async fn whether_a_release_can_be_had_is_known_without_a_download() {
         for (pause, no_install, can_be_had) in [(None, false, true), (None, true, false), (Some(3600), false, false)] {
             let root = tempfile::tempdir().unwrap();
-            let (upstream, downloads) = serving_after(pause, "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
+            let (upstream, downloads) = serving(pause, "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
             let obstacle = finder(root.path()).obstacle(&release(vec![upstream]), no_install).await;
             assert_eq!((obstacle.is_none(), downloads.load(Ordering::Relaxed)), (can_be_had, 0), "{obstacle:?}");
         }
@@ -272,7 +272,7 @@ mod tests {
     async fn a_busy_site_is_asked_again_and_is_never_invalid_input() {
         for (pause, expected) in [(0, None), (3600, Some(gauntlet_findings::ExitCode::Inconclusive))] {
             let root = tempfile::tempdir().unwrap();
-            let (upstream, _) = serving_after(Some(pause), "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
+            let (upstream, _) = serving(Some(pause), "tool-linux", PROGRAM.to_vec(), PROGRAM).await;
             let found = finder(root.path()).ensure(&release(vec![upstream]), false).await;
             assert_eq!(found.as_ref().err().map(Error::exit_code), expected, "{found:?}");
         }
@@ -280,8 +280,8 @@ mod tests {
 
     async fn two_runs_at_once_download_once(file: &str, content: Vec<u8>) {
         let root = tempfile::tempdir().unwrap();
-        let (broken, _) = serving(file, vec![], &content).await;
-        let (upstream, downloads) = serving(file, content.clone(), &content).await;
+        let (broken, _) = serving(None, file, vec![], &content).await;
+        let (upstream, downloads) = serving(None, file, content.clone(), &content).await;
         let finder = finder(root.path());
         let release = release(vec![broken, upstream]);
         let (first, second) = tokio::join!(finder.ensure(&release, false), finder.ensure(&release, false));
@@ -291,7 +291,7 @@ mod tests {
 
     async fn a_wrong_checksum_leaves_nothing_and_says_what_to_download() {
         let root = tempfile::tempdir().unwrap();
-        let (upstream, _) = serving("tool-linux", PROGRAM.to_vec(), b"another program").await;
+        let (upstream, _) = serving(None, "tool-linux", PROGRAM.to_vec(), b"another program").await;
         let error = finder(root.path()).ensure(&release(vec![upstream]), false).await.unwrap_err();
         assert!(error.message.contains("from upstream: tool-linux has the SHA-256"), "{error}");
         assert_eq!(error.hints[0], "download https://upstream.example/tool-linux");

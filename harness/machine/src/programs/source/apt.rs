@@ -76,17 +76,13 @@ async fn when_unlocked(script: &str, packages: &[&str], within: Duration) -> Res
         };
         let lock_message = stderr.lines().find(|line| LOCK_HELD_MESSAGES.iter().any(|message| line.contains(message)));
         let Some(lock_message) = lock_message.filter(|_| Instant::now() < deadline) else {
-            return Err(failed(&command, &stderr));
+            return Err(Error::input(format!("`{command}` failed:\n  {}", last_lines(&stderr, 5).join("\n  "))));
         };
         if !std::mem::replace(&mut has_waited, true) {
             notice(format!("waiting up to {} for another installation: {lock_message}", HumanDuration(within)));
         }
         tokio::time::sleep(APT_RETRY_INTERVAL).await;
     }
-}
-
-fn failed(command: &str, stderr: &str) -> Error {
-    Error::input(format!("`{command}` failed:\n  {}", last_lines(stderr, 5).join("\n  ")))
 }
 
 /// Runs the script, and returns its standard error if it fails.

@@ -152,13 +152,10 @@ pub(crate) mod tests {
 
     /// A loopback mirror that serves `content` as the upstream release `file`, and publishes the checksum of `signed`.
     /// Also returns a counter of downloads.
-    pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
-        serving_after(None, file, content, signed).await
-    }
-
-    /// Like [`serving`]. If `pause` is given, the mirror answers the first, third, fifth request and so on by asking
-    /// the client to retry after that many seconds.
-    pub async fn serving_after(
+    ///
+    /// If `pause` is given, the mirror answers the first, third, fifth request and so on by asking the client to retry
+    /// after that many seconds.
+    pub async fn serving(
         pause: Option<u32>,
         file: &str,
         content: Vec<u8>,
