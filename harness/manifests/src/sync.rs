@@ -8,9 +8,11 @@ use std::collections::BTreeSet;
 const HOOK: &str = "argocd.argoproj.io/hook";
 const WAVE: &str = "argocd.argoproj.io/sync-wave";
 const DELETE_POLICY: &str = "argocd.argoproj.io/hook-delete-policy";
-const HELM_HOOK: &str = "helm.sh/hook";
+/// The annotation that makes an object a Helm hook. Its value lists the events, such as `pre-install`, at which Helm
+/// creates the object.
+pub const HELM_HOOK: &str = "helm.sh/hook";
 const HELM_WEIGHT: &str = "helm.sh/hook-weight";
-const HELM_DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
+pub const HELM_DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
 
 /// A generated name has at most this many characters of the `generateName` prefix, followed by `SUFFIX_LENGTH` further
 /// characters. The API server uses the same lengths.
@@ -38,7 +40,8 @@ fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
     object["metadata"]["annotations"][name].as_str()
 }
 
-fn annotation_items<'a>(object: &'a Value, name: &str) -> Vec<&'a str> {
+/// The items of an annotation whose value is a comma-separated list.
+pub fn annotation_items<'a>(object: &'a Value, name: &str) -> Vec<&'a str> {
     annotation(object, name).into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
 }
 

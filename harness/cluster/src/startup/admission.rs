@@ -7,6 +7,7 @@ use crate::ready::{last_termination, statuses};
 use crate::view::Snapshot;
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_manifests::selector::matches;
+use gauntlet_model::connections::policies::NAMESPACE_NAME_LABEL;
 use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::jiff::Timestamp;
@@ -22,9 +23,6 @@ const EARLY: Duration = Duration::from_secs(5);
 
 /// Exit codes of containers that could not be started, or were terminated by SIGKILL or SIGTERM.
 const EXTERNAL_EXIT_CODES: [i32; 3] = [128, 137, 143];
-
-/// The label that every namespace has.
-const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
 /// Returns all NetworkPolicies if this cluster starts to allow a new pod's traffic only after a delay. Otherwise
 /// returns an empty list.
@@ -96,7 +94,7 @@ fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same_namespace: bool) -> b
     if peer.ip_block.is_some() {
         return false;
     }
-    let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), pod.namespace().unwrap_or_default())]);
+    let name = BTreeMap::from([(NAMESPACE_NAME_LABEL.to_owned(), pod.namespace().unwrap_or_default())]);
     peer.namespace_selector.as_ref().map_or(is_in_same_namespace, |selector| matches(selector, &name))
         && peer.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()))
 }

@@ -1,43 +1,34 @@
 //! Interprets the Helm hook annotations of an object. Does no I/O.
 
+pub use gauntlet_manifests::sync::HELM_HOOK as HOOK;
+use gauntlet_manifests::sync::{HELM_DELETE_POLICY as DELETE_POLICY, annotation_items};
 use serde_json::Value;
 
-/// The annotation that makes an object a hook. Its value lists the events, such as `pre-install`, at which Helm creates
-/// the object.
-pub const HOOK: &str = "helm.sh/hook";
-
-const DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
-
-fn annotation_values<'a>(object: &'a Value, annotation: &str) -> Vec<&'a str> {
-    let text = object["metadata"]["annotations"][annotation].as_str();
-    text.into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
-}
-
 pub fn is_hook(object: &Value) -> bool {
-    !annotation_values(object, HOOK).is_empty()
+    !annotation_items(object, HOOK).is_empty()
 }
 
 /// Whether `helm install` creates the object.
 pub fn is_installed(object: &Value) -> bool {
     !is_hook(object)
-        || annotation_values(object, HOOK).iter().any(|event| ["pre-install", "post-install"].contains(event))
+        || annotation_items(object, HOOK).iter().any(|event| ["pre-install", "post-install"].contains(event))
 }
 
 /// Whether `helm test` creates the object.
 pub fn is_test(object: &Value) -> bool {
-    annotation_values(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
+    annotation_items(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
 }
 
 /// Whether the object is a hook that has finished or been deleted by the time Helm succeeds.
 pub fn is_transient(object: &Value) -> bool {
     let ends = object["kind"] == "Job" || object["kind"] == "Pod";
-    is_hook(object) && (ends || annotation_values(object, DELETE_POLICY).contains(&"hook-succeeded"))
+    is_hook(object) && (ends || annotation_items(object, DELETE_POLICY).contains(&"hook-succeeded"))
 }
 
 /// Keeps Helm from deleting a failed hook together with its log. The delete policy `hook-failed` is replaced by `kept`,
 /// which Helm ignores. Simply removing the policy could make Helm's default policy apply.
 pub(super) fn keep_if_failed(object: &mut Value) {
-    let policies = annotation_values(object, DELETE_POLICY);
+    let policies = annotation_items(object, DELETE_POLICY);
     if policies.contains(&"hook-failed") {
         object["metadata"]["annotations"][DELETE_POLICY] = policies.join(",").replace("hook-failed", "kept").into();
     }
