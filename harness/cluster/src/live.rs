@@ -2,8 +2,9 @@
 
 use crate::poll::{TimedOut, poll_until};
 use crate::progress::Progress;
+use crate::ready::{is_ready, pod_problem};
 use crate::startup::WorkloadRef;
-use crate::view::View;
+use crate::view::{Snapshot, View};
 use crate::{Access, Cluster};
 use futures::future::BoxFuture;
 use gauntlet_findings::Error;
@@ -110,6 +111,18 @@ impl LiveContext {
         F: Future<Output = Result<T, E>> + Send,
     {
         poll_until(self.progress(), what, within, look).await
+    }
+
+    /// Waits until the pod with this name is ready.
+    ///
+    /// # Errors
+    /// `within` elapsed; the error says why the pod is not ready.
+    pub async fn wait_for_pod(&self, namespace: &str, name: &str, within: Duration) -> Result<(), Error> {
+        let is_up = |snapshot: &Snapshot| -> Result<(), String> {
+            let pod = snapshot.pod(namespace, name).ok_or("it does not exist")?;
+            if is_ready(pod) { Ok(()) } else { Err(pod_problem(pod).unwrap_or_default()) }
+        };
+        self.view().until(&format!("{name} to run"), within, self.progress(), is_up).await
     }
 
     /// Creates a check of this scenario. If `promise` is the id of a built-in check, and a promise of the contract

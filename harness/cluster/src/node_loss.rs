@@ -58,13 +58,25 @@ pub async fn force_delete(access: &Access, pod: &Pod) -> Result<(), Error> {
 
 async fn delete(access: &Access, pod: &Pod, grace_period_seconds: Option<u32>) -> Result<(), Error> {
     let namespace = pod.namespace().unwrap_or_default();
-    let name = pod.name_any();
-    let preconditions = Some(Preconditions { uid: pod.uid(), resource_version: None });
-    let api: Api<Pod> = Api::namespaced(access.client.clone(), &namespace);
-    match api.delete(&name, &DeleteParams { grace_period_seconds, preconditions, ..DeleteParams::default() }).await {
-        Ok(_) => Ok(()),
+    delete_pod(access, (&namespace, &pod.name_any()), pod.uid(), grace_period_seconds).await.map(drop)
+}
+
+/// Deletes the pod with this uid, and never a replacement with the same name. Returns whether the pod still existed.
+///
+/// # Errors
+/// The API request failed.
+pub async fn delete_pod(
+    access: &Access,
+    (namespace, name): (&str, &str),
+    uid: Option<String>,
+    grace_period_seconds: Option<u32>,
+) -> Result<bool, Error> {
+    let preconditions = Some(Preconditions { uid, resource_version: None });
+    let api: Api<Pod> = Api::namespaced(access.client.clone(), namespace);
+    match api.delete(name, &DeleteParams { grace_period_seconds, preconditions, ..DeleteParams::default() }).await {
+        Ok(_) => Ok(true),
         // The pod is already deleted or replaced.
-        Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(()),
+        Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(false),
         Err(error) => Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error)))),
     }
 }

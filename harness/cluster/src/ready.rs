@@ -5,10 +5,11 @@ use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_manifests::{bare_pods, selector};
 use gauntlet_model::contract;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
-use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
+use k8s_openapi::api::core::v1::{Container, ContainerState, ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use serde_json::Value;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The time by the clock of this machine.
@@ -128,6 +129,26 @@ pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot
     pods.cloned().collect()
 }
 
+/// The node to which the pod is bound; `None` until it is scheduled.
+pub fn node_of(pod: &Pod) -> Option<&String> {
+    pod.spec.as_ref()?.node_name.as_ref()
+}
+
+/// The pod's primary IP address, if it has one.
+pub fn ip_of(pod: &Pod) -> Option<IpAddr> {
+    pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()
+}
+
+/// The pod's phase, such as `Running`.
+pub fn phase_of(pod: &Pod) -> Option<&str> {
+    pod.status.as_ref()?.phase.as_deref()
+}
+
+/// The pod's containers, followed by its init containers and sidecars.
+pub fn all_containers(pod: &Pod) -> impl Iterator<Item = &Container> {
+    pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()))
+}
+
 /// The statuses of the pod's containers, with its init containers and sidecars.
 pub fn statuses(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     let lists = pod.status.iter().flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
@@ -156,7 +177,7 @@ pub fn lacks_role(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
 
 /// Whether the pod has succeeded or failed.
 pub fn is_finished(pod: &Pod) -> bool {
-    matches!(pod.status.as_ref().and_then(|status| status.phase.as_deref()), Some("Succeeded" | "Failed"))
+    matches!(phase_of(pod), Some("Succeeded" | "Failed"))
 }
 
 /// Why a pod is not ready, in a few words; `None` when it is.
@@ -193,9 +214,7 @@ pub fn was_oom_killed(pod: &Pod, container: &str) -> bool {
 /// port of that name; the Service then sends it no traffic.
 pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
     let Some(name) = port.as_str() else { return port.as_u64() };
-    let containers =
-        pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let mut ports = containers.flat_map(|container| container.ports.iter().flatten());
+    let mut ports = all_containers(pod).flat_map(|container| container.ports.iter().flatten());
     let listed = ports.find(|port| port.name.as_deref() == Some(name)).map(|port| port.container_port);
     listed.and_then(|port| u64::try_from(port).ok()).or_else(|| name.parse().ok())
 }

@@ -1,6 +1,6 @@
 //! Pure conversions of pods and Kubernetes events to entries of a run's timeline.
 
-use crate::ready::is_running;
+use crate::ready::{is_running, node_of};
 use crate::view::Snapshot;
 use gauntlet_recording::timeline::{KubernetesEvent, PodObservation, PodState};
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Pod};
@@ -32,7 +32,7 @@ fn pod_seen(pod: &Pod) -> PodObservation {
     let status = pod.status.clone().unwrap_or_default();
     let containers = status.container_statuses.unwrap_or_default();
     let init = status.init_container_statuses.unwrap_or_default();
-    let node = pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
+    let node = node_of(pod).cloned();
     let problem = init.iter().chain(&containers).find_map(problem);
     let ready = !containers.is_empty() && containers.iter().all(|container| container.ready);
     let running = !containers.is_empty() && containers.iter().all(is_running);

@@ -3,6 +3,7 @@
 //! workload, a node or an address.
 
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
+use gauntlet_cluster::ready::{ip_of, node_of, phase_of};
 use gauntlet_cluster::traffic::{Party, TrafficFault, identity};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_findings::duration::micros;
@@ -140,7 +141,7 @@ fn is_client(pod: &Pod) -> bool {
 }
 
 pub(crate) fn runs(pod: &Pod) -> bool {
-    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
+    phase_of(pod) == Some("Running")
 }
 
 /// The party's running pods that use the pod network. If the party is a node, `at_most` limits their number.
@@ -151,7 +152,7 @@ fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     match party {
         Party::Pod { .. } | Party::Workload { .. } => all.filter(|pod| party.names(&identity(pod))).cloned().collect(),
         Party::Node { name: node } => {
-            let mut pods: Vec<Arc<Pod>> = all.filter(|pod| is_on_node(pod, node)).cloned().collect();
+            let mut pods: Vec<Arc<Pod>> = all.filter(|pod| node_of(pod) == Some(node)).cloned().collect();
             pods.sort_by_key(|pod| (!is_client(pod), port_of(pod, &[]).is_none()));
             pods.truncate(at_most);
             pods
@@ -181,13 +182,9 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
         && pods.is_empty()
     {
         // What runs there has `hostNetwork`, and answers at the node's own address.
-        pods.extend(snapshot.pods.iter().find(|pod| runs(pod) && is_on_node(pod, name)).cloned());
+        pods.extend(snapshot.pods.iter().find(|pod| runs(pod) && node_of(pod) == Some(name)).cloned());
     }
     pods.into_iter().filter_map(target).collect()
-}
-
-fn is_on_node(pod: &Pod, node: &str) -> bool {
-    pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node)
 }
 
 /// Chooses a TCP port of the pod. If `wanted` is not empty, the port is taken from `wanted`, and a port that the pod
@@ -210,7 +207,7 @@ pub(crate) fn address(snapshot: &Snapshot, target: &Target) -> Option<IpAddr> {
         Target::Pod { namespace, name } => {
             let party = Party::pod(namespace, name);
             let pod = snapshot.pods.iter().find(|pod| runs(pod) && party.names(&identity(pod)))?;
-            pod.status.as_ref()?.pod_ip.as_deref()?.parse().ok()
+            ip_of(pod)
         }
     }
 }

@@ -1,16 +1,15 @@
 //! The pods and containers that faults hit, and how they are found again.
 
 use crate::disturbance::FaultContext;
-use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::ready::{is_running, statuses};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Cluster, not_yet, volumes};
+use gauntlet_cluster::{Cluster, node_loss, not_yet, volumes};
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, findings};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, Preconditions};
+use kube::api::Api;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,15 +50,7 @@ impl PodId {
     /// pod still existed.
     pub(crate) async fn delete(&self, cluster: &dyn Cluster, grace_period_seconds: Option<u32>) -> Result<bool, Error> {
         let Self { namespace, name, uid } = self;
-        let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), namespace);
-        let preconditions = Some(Preconditions { uid: Some(uid.clone()), resource_version: None });
-        match api.delete(name, &DeleteParams { preconditions, grace_period_seconds, ..DeleteParams::default() }).await {
-            Ok(_) => Ok(true),
-            Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(false),
-            Err(error) => {
-                Err(Error::harness(format!("cannot delete pod {namespace}/{name}: {}", error_message(&error))))
-            }
-        }
+        node_loss::delete_pod(cluster.access(), (namespace, name), Some(uid.clone()), grace_period_seconds).await
     }
 }
 

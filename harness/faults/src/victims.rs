@@ -3,7 +3,7 @@
 use crate::pods::ContainerId;
 use crate::target::Target;
 use gauntlet_cluster::live::LiveContext;
-use gauntlet_cluster::ready::{is_finished, is_ready, is_running};
+use gauntlet_cluster::ready::{is_finished, is_ready, is_running, node_of};
 use gauntlet_cluster::running;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_findings::{Error, findings};
@@ -29,7 +29,7 @@ pub struct Victim {
 
 impl Victim {
     pub fn node(&self) -> Option<&String> {
-        self.pod.spec.as_ref()?.node_name.as_ref()
+        node_of(&self.pod)
     }
 
     /// The container that the target or the contract names, or else the pod's first container.

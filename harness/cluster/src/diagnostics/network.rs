@@ -35,7 +35,7 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
     let names = names(found);
     for pod in pods {
         // Completed pods are not reported as missing.
-        let is_done = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded");
+        let is_done = ready::phase_of(pod) == Some("Succeeded");
         if let Some(why) = not_running::not_running(pod)
             && !is_done
         {

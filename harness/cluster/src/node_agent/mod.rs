@@ -313,7 +313,7 @@ impl Inner {
     fn agents(&self) -> BTreeMap<String, String> {
         let pods = self.view.snapshot().pods.into_iter();
         let agent_pods = pods.filter(|pod| {
-            let running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
+            let running = ready::phase_of(pod) == Some("Running");
             running && pod.namespace().as_ref() == Some(&self.namespace) && pod.metadata.deletion_timestamp.is_none()
         });
         agent_pods.filter_map(|pod| Some((pod.spec.as_ref()?.node_name.clone()?, pod.name_any()))).collect()

@@ -4,6 +4,7 @@
 //! were sent to a Service. Packets to any other destination are matched as they leave the sending pod. Each packet is
 //! therefore matched only once.
 
+use crate::ready::node_of;
 use crate::traffic::{Effect, Party, TrafficFault, identity};
 use crate::view::Snapshot;
 use embedded_traffic::rules;
@@ -89,7 +90,7 @@ fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
             snapshot.pods.iter().map(AsRef::as_ref).filter(named).filter_map(member).collect()
         }
         Party::Node { name: node } => {
-            let is_on_node = |pod: &&Pod| pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(node);
+            let is_on_node = |pod: &&Pod| node_of(pod) == Some(node);
             let pods = snapshot.pods.iter().map(AsRef::as_ref).filter(is_on_node).filter_map(member);
             let named = snapshot.nodes.iter().filter(|found| found.name_any() == *node);
             pods.chain(named.flat_map(|node| addresses_of(node)).map(Member::Address)).collect()

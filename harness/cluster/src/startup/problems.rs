@@ -1,7 +1,7 @@
 //! Finds the problems that keep a workload from starting, from one snapshot of the cluster.
 
 use super::references::Existing;
-use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem, statuses};
+use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, phase_of, pod_problem, statuses};
 use crate::view::Snapshot;
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_findings::duration::micros;
@@ -345,7 +345,7 @@ pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> 
 }
 
 pub(super) fn has_succeeded(pod: &Pod) -> bool {
-    pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Succeeded")
+    phase_of(pod) == Some("Succeeded")
 }
 
 fn unscheduled(pod: &Pod) -> Option<StartupCause> {

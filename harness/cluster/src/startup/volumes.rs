@@ -2,7 +2,7 @@
 
 use super::problems::WorkloadRef;
 use super::references::Existing;
-use crate::ready::{is_ready, statuses};
+use crate::ready::{is_ready, node_of, statuses};
 use crate::view::Snapshot;
 use crate::volumes::pvcs_of;
 use gauntlet_checks::startup::StartupCause;
@@ -25,7 +25,7 @@ impl WorkloadRef {
         }
         let mut exclusive_pvcs = pvcs_of(pod);
         exclusive_pvcs.retain(|pvc| existing.is_exclusive(&self.namespace, pvc));
-        let mut others = self.pods(snapshot).filter(|other| is_ready(other) && node(other) != node(pod));
+        let mut others = self.pods(snapshot).filter(|other| is_ready(other) && node_of(other) != node_of(pod));
         let (pvc, other) = others.find_map(|other| {
             let pvc = pvcs_of(other).into_iter().find(|pvc| exclusive_pvcs.contains(pvc))?;
             Some((pvc, other))
@@ -33,10 +33,6 @@ impl WorkloadRef {
         let is_update = self.kind == "Deployment" && other.labels().get(REVISION) != pod.labels().get(REVISION);
         Some(StartupCause::VolumeInUse { pvc, pod: other.name_any(), is_update })
     }
-}
-
-fn node(pod: &Pod) -> Option<&str> {
-    pod.spec.as_ref()?.node_name.as_deref()
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::pvcs::{MOUNT, Pvc};
-use gauntlet_cluster::ready::{is_ready, statuses, terminations};
+use gauntlet_cluster::ready::{is_ready, node_of, statuses, terminations};
 use gauntlet_cluster::{Cluster, agent_pod, not_yet};
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::words::plural;
@@ -152,13 +152,9 @@ pub fn pvcs_of(pod: &Pod, cluster: &dyn Cluster, run: &str) -> Vec<Pvc> {
         image: cluster.agent_image().to_owned(),
         run: run.to_owned(),
         security: security_context(pod),
-        node: node_of(pod),
+        node: node_of(pod).cloned(),
     };
     own_pvcs(pod).into_iter().map(pvc).collect()
-}
-
-fn node_of(pod: &Pod) -> Option<String> {
-    pod.spec.as_ref()?.node_name.clone()
 }
 
 /// Builds the `securityContext` for a helper pod that opens this pod's files. The helper runs as the pod's user. If the
@@ -227,7 +223,7 @@ impl FlipBits {
 
     /// Restores the flipped bits, and returns the number of repaired files.
     async fn repair(&self, cluster: &dyn Cluster) -> Result<usize, Error> {
-        let node = live_pod(cluster, &self.namespace, &self.pod).await?.as_ref().and_then(node_of);
+        let node = live_pod(cluster, &self.namespace, &self.pod).await?.as_ref().and_then(node_of).cloned();
         let mut repaired = 0;
         let flips = self.flips.lock().clone();
         for (pvc, flips) in self.pvcs.iter().zip(&flips).filter(|(_, flips)| !flips.is_empty()) {

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::nodes::{self, check_drainable};
+use gauntlet_cluster::ready::node_of;
 use gauntlet_findings::{Error, findings};
 use gauntlet_model::Capability;
 use k8s_openapi::api::core::v1::Pod;
@@ -105,6 +106,6 @@ impl Disturbance for Cordon {
     }
 
     fn may_stop(&self, _: &str, pod: &Pod) -> bool {
-        pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(&self.node)
+        node_of(pod) == Some(&self.node)
     }
 }

@@ -16,7 +16,7 @@ use gauntlet_checks::experiment::recording::Effect;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::nodes::{self, Heartbeat};
 use gauntlet_cluster::poll::{NotYet, Pace};
-use gauntlet_cluster::ready::is_running;
+use gauntlet_cluster::ready::{ip_of, is_running, node_of};
 use gauntlet_cluster::running::statuses;
 use gauntlet_cluster::traffic::{self, DialOutcome, Party, TrafficFault};
 use gauntlet_cluster::view::Snapshot;
@@ -24,6 +24,7 @@ use gauntlet_cluster::{Cluster, not_yet};
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::words::{list, seconds};
 use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_manifests::node_count::ZONE;
 use gauntlet_model::Capability;
 use gauntlet_recording::interval::Impact;
 use gauntlet_stores::clients::Client;
@@ -49,8 +50,6 @@ findings! {
         => format!("no lease is renewed by {}", nodes.join(" or "));
     LeaseRenewed { node: String, at: String } = "lease-renewed" => format!("the lease of {node} was renewed at {at}");
 }
-
-const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 
 /// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
@@ -299,13 +298,13 @@ impl Disturbance for NodeOutage {
 
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         let impact = if self.outage == Outage::Stop { Impact::PoweredOff } else { Impact::Unreachable };
-        self.nodes.contains(pod.spec.as_ref()?.node_name.as_ref()?).then_some(impact)
+        self.nodes.contains(node_of(pod)?).then_some(impact)
     }
 
     fn spans_failure_domains(&self, snapshot: &Snapshot) -> bool {
         let zones = |are_lost: bool| -> BTreeSet<Option<&String>> {
             let nodes = snapshot.nodes.iter().filter(|node| self.nodes.contains(&node.name_any()) == are_lost);
-            nodes.map(|node| node.labels().get(ZONE_LABEL)).collect()
+            nodes.map(|node| node.labels().get(ZONE)).collect()
         };
         let lost = zones(true);
         let has_other_zone = zones(false).iter().any(|zone| zone.is_some() && !lost.contains(zone));
@@ -318,8 +317,7 @@ impl Disturbance for NodeOutage {
     }
 
     fn may_end(&self, pod: &Pod) -> bool {
-        let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref());
-        node.is_none_or(|node| self.nodes.contains(node))
+        node_of(pod).is_none_or(|node| self.nodes.contains(node))
     }
 }
 
@@ -339,10 +337,7 @@ fn partition_from_other_nodes(snapshot: &Snapshot, nodes: &[String]) -> TrafficF
 /// Returns the paths to pods that have since been deleted, with each pod's former IP address as the target. Addresses
 /// that another pod now uses are left out.
 fn paths_to_deleted_pods(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
-    let is_taken = |address: &IpAddr| {
-        let of_pod = |pod: &Pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok();
-        snapshot.pods.iter().any(|pod| of_pod(pod).as_ref() == Some(address))
-    };
+    let is_taken = |address: &IpAddr| snapshot.pods.iter().any(|pod| ip_of(pod) == Some(*address));
     let paths_with_addresses =
         before.paths.iter().zip(&before.addresses).filter_map(|(path, address)| Some((path, (*address)?)));
     paths_with_addresses
@@ -355,8 +350,7 @@ fn paths_to_deleted_pods(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
 fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
     let mut all = Containers::new();
     for pod in &snapshot.pods {
-        let node = pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref());
-        if node.is_none_or(|node| !nodes.contains(node)) || pod.metadata.deletion_timestamp.is_some() {
+        if node_of(pod).is_none_or(|node| !nodes.contains(node)) || pod.metadata.deletion_timestamp.is_some() {
             continue;
         }
         let running = statuses(pod).iter().filter(|status| is_running(status));
@@ -470,7 +464,7 @@ mod tests {
             ([None, None, None], &["a"], false),
         ] {
             let node = |(name, zone): (&str, Option<&str>)| {
-                let labels = BTreeMap::from_iter(zone.map(|zone| (ZONE_LABEL, zone)));
+                let labels = BTreeMap::from_iter(zone.map(|zone| (ZONE, zone)));
                 let node = serde_json::json!({"metadata": {"name": name, "labels": labels}});
                 Arc::new(serde_json::from_value(node).unwrap())
             };

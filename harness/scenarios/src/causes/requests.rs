@@ -6,6 +6,7 @@ use gauntlet_checks::direct_requests::FailedWhileTerminating;
 use gauntlet_checks::findings::FailedRequests;
 use gauntlet_checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
 use gauntlet_checks::kinds::ALWAYS_A_POD;
+use gauntlet_cluster::ready::node_of;
 use gauntlet_findings::findings;
 use gauntlet_manifests::field::Field;
 use gauntlet_manifests::workload::Workload;
@@ -54,8 +55,7 @@ pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
                 Cause::guess(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"]))
             });
         }
-        let nodes =
-            pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
+        let nodes = pods_of(server, &failed_check.failure.facts.before).filter_map(node_of).cloned();
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
         let mut fault_words =
             failed_check.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));

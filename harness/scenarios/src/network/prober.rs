@@ -2,6 +2,7 @@
 
 use super::parties::CONTAINER;
 use super::plan::ProbeIdentity;
+use gauntlet_cluster::ready::node_of;
 use gauntlet_model::connections::policies::{End, Subject};
 use k8s_openapi::api::core::v1::Pod;
 
@@ -22,7 +23,7 @@ impl Member {
         Some(Self {
             source,
             address: pod.status.as_ref()?.pod_ip.clone()?,
-            node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()).unwrap_or_default(),
+            node: node_of(pod).cloned().unwrap_or_default(),
             subject: Subject::from_pod(pod),
             is_opaque: is_opaque(pod),
         })

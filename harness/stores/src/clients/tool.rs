@@ -8,7 +8,6 @@ use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{ownership, ready};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -102,15 +101,8 @@ impl<'a> ToolPod<'a> {
         let created =
             own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
         created.map_err(|error| error.doing(format!("cannot start {name}")))?;
-        ctx.view()
-            .until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |snapshot| self.is_up(snapshot))
-            .await?;
+        ctx.wait_for_pod(&self.namespace, name, RUNNING_WITHIN).await?;
         Ok(self)
-    }
-
-    fn is_up(&self, snapshot: &Snapshot) -> Result<(), String> {
-        let pod = snapshot.pod(&self.namespace, &self.name).ok_or("it does not exist")?;
-        if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
     }
 
     /// Runs an `agent` command once. Returns its stdout, or its stderr as the error.

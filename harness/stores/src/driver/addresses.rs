@@ -1,5 +1,6 @@
 //! Maps addresses to pods, and pods to addresses, without I/O.
 
+use gauntlet_cluster::ready::ip_of;
 use gauntlet_manifests::dns;
 use gauntlet_manifests::selector::carries;
 use k8s_openapi::api::core::v1::{Pod, Service, ServicePort};
@@ -16,7 +17,7 @@ pub fn leads_to(address: &str, pod: &Pod, services: &[Service]) -> bool {
         host == name || host == full || format!("{host}.").starts_with(&format!("{full}.svc."))
     };
     let is_service = |service: &Service| is_name(&service.name_any()) || cluster_ip(service) == Some(host);
-    ip(pod).is_some_and(|ip| host.parse() == Ok(ip))
+    ip_of(pod).is_some_and(|ip| host.parse() == Ok(ip))
         || host == pod.name_any()
         || hostname_and_subdomain(pod).is_some_and(|(hostname, subdomain)| is_name(&format!("{hostname}.{subdomain}")))
         || services.iter().any(|service| is_service(service) && selects(service, pod))
@@ -37,10 +38,6 @@ fn host(address: &str) -> &str {
     let address = address.rsplit("//").next().unwrap_or(address);
     let without_port = address.rsplit_once(':').filter(|_| address.parse::<IpAddr>().is_err());
     without_port.map_or(address, |(host, _)| host).trim_matches(['[', ']'])
-}
-
-fn ip(pod: &Pod) -> Option<IpAddr> {
-    pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()
 }
 
 fn hostname_and_subdomain(pod: &Pod) -> Option<(&String, &String)> {
@@ -66,7 +63,7 @@ pub fn selects(service: &Service, pod: &Pod) -> bool {
 
 /// The pod's address as `ip:port`; `None` if the pod has no IP yet.
 pub fn by_ip(pod: &Pod, port: u16) -> Option<String> {
-    Some(SocketAddr::new(ip(pod)?, port).to_string())
+    Some(SocketAddr::new(ip_of(pod)?, port).to_string())
 }
 
 /// `host:port` with the name that a headless Service gives the pod.

@@ -5,8 +5,6 @@ use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::exec::ContainerRef;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_cluster::ready;
-use gauntlet_cluster::view::Snapshot;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -59,21 +57,12 @@ impl<'a> OwnPod<'a> {
         let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: "backup"}});
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec});
         own_pods::create(ctx.access(), &ctx.run, vec![pod], Namespaces::OfRun, WITHIN, ctx.progress()).await?;
-        let done = match ctx
-            .view()
-            .until(&format!("{name} to run"), WITHIN, ctx.progress(), |snapshot| self.runs(snapshot))
-            .await
-        {
+        let done = match ctx.wait_for_pod(namespace, name, WITHIN).await {
             Ok(()) => Ok(work.await),
             Err(error) => Err(error),
         };
         let pods = Api::<Pod>::namespaced(ctx.access().client.clone(), namespace);
         pods.delete(name, &DeleteParams::default()).await.with_context(|| format!("cannot remove {name}"))?;
         done
-    }
-
-    fn runs(&self, snapshot: &Snapshot) -> Result<(), String> {
-        let pod = snapshot.pod(self.namespace, &self.name).ok_or("it does not exist")?;
-        if ready::is_ready(pod) { Ok(()) } else { Err(ready::pod_problem(pod).unwrap_or_default()) }
     }
 }

@@ -4,7 +4,7 @@
 use super::attempt;
 use super::floor::Floor;
 use crate::experiments::eviction::pdbs::selects;
-use gauntlet_cluster::ready::{is_ready, pods_of};
+use gauntlet_cluster::ready::{is_ready, node_of, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Error, findings};
@@ -100,9 +100,8 @@ fn groups<'a>(
 /// Pairs each ready member on the worker nodes with a node to drain: the first other worker node that has a member.
 fn candidates(workloads: &[&WorkloadEntry], workers: &[String], snapshot: &Snapshot) -> Vec<MemberDown> {
     let ready = workloads.iter().flat_map(|workload| pods_of(workload, snapshot)).filter(|pod| is_ready(pod));
-    let pod_and_node = |pod: Arc<Pod>| {
-        Some((format!("{}/{}", pod.namespace()?, pod.name_any()), pod.spec.as_ref()?.node_name.clone()?))
-    };
+    let pod_and_node =
+        |pod: Arc<Pod>| Some((format!("{}/{}", pod.namespace()?, pod.name_any()), node_of(&pod)?.clone()));
     let mut placed: Vec<(String, String)> =
         ready.filter_map(pod_and_node).filter(|(_, node)| workers.contains(node)).collect();
     placed.sort();

@@ -99,7 +99,7 @@ impl Placement {
 
 /// Whether a pod is running, has no controller, and has the restart policy `Never`.
 fn is_irreplaceable(pod: &Pod) -> bool {
-    pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
+    ready::phase_of(pod) == Some("Running")
         && !is_controlled(pod)
         && pod.spec.as_ref().is_some_and(|spec| spec.restart_policy.as_deref() == Some("Never"))
 }

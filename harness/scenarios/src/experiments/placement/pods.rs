@@ -2,6 +2,7 @@
 
 use gauntlet_cluster::nodes::is_controlled;
 use gauntlet_cluster::ready::is_finished;
+pub use gauntlet_cluster::ready::node_of;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes::pvcs_of;
 use gauntlet_manifests::endpoint::Endpoint;
@@ -15,10 +16,6 @@ use std::sync::Arc;
 /// Whether the Service sends clients to the pod while it is ready.
 pub fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
     pod.namespace().as_ref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
-}
-
-pub fn node_of(pod: &Pod) -> Option<&String> {
-    pod.spec.as_ref()?.node_name.as_ref()
 }
 
 /// The pods with a volume that is promised to be bound to its node, each with that promise and the PVC.

@@ -33,7 +33,7 @@ fn of_pod(pod: &Pod) -> PodState {
         name: pod.name_any(),
         uid: pod.uid().unwrap_or_default(),
         labels: pod.labels().clone(),
-        node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
+        node: ready::node_of(pod).cloned(),
         is_ready: ready::is_ready(pod),
         is_terminating: pod.metadata.deletion_timestamp.is_some(),
         is_finished: ready::is_finished(pod),

@@ -1,7 +1,7 @@
 //! Turns the workload ports that the contract lists into endpoints that a client can probe. The endpoints use pod IPs,
 //! so no Service needs to expose the ports. Does no I/O.
 
-use gauntlet_cluster::ready::{is_ready, pods_of};
+use gauntlet_cluster::ready::{all_containers, is_ready, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::contract::OverlayContract;
@@ -42,9 +42,7 @@ fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
 
 /// Whether a port is TCP, which is assumed unless the pod declares it for other protocols only.
 fn is_tcp(pod: &Pod, port: u16) -> bool {
-    let containers =
-        pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let declared = containers.flat_map(|container| container.ports.iter().flatten());
+    let declared = all_containers(pod).flat_map(|container| container.ports.iter().flatten());
     let mut declared = declared.filter(|container_port| container_port.container_port == i32::from(port)).peekable();
     declared.peek().is_none()
         || declared.any(|container_port| container_port.protocol.as_deref().is_none_or(|protocol| protocol == "TCP"))

@@ -12,7 +12,7 @@ use gauntlet_checks::findings::NoLongerReady;
 use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_checks::restarts::{self, Restarted, Running};
 use gauntlet_checks::startup::StartupCause;
-use gauntlet_cluster::ready::{self, is_ready, port_of};
+use gauntlet_cluster::ready::{self, is_ready, phase_of, port_of};
 use gauntlet_cluster::running;
 use gauntlet_cluster::startup::{
     Existing, Problem, WorkloadRef, late_policies, may_be_too_early, met_delays, problems, unmet_conditions, unready,
@@ -456,7 +456,7 @@ async fn check_cron_jobs(ctx: &InspectionContext) {
 /// ignored.
 fn watch_time(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp, min_age: Duration) -> Duration {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
-    let pods = pods.filter(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) != Some("Succeeded"));
+    let pods = pods.filter(|pod| phase_of(pod) != Some("Succeeded"));
     let times = pods.flat_map(|pod| {
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.map(|container| {

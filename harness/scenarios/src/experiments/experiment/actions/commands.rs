@@ -11,7 +11,7 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::host_command::{Ended, HostCommand};
 use gauntlet_cluster::ownership;
-use gauntlet_cluster::ready::pod_problem;
+use gauntlet_cluster::ready::{all_containers, pod_problem};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::watches;
 use gauntlet_engine::ScenarioContext;
@@ -100,9 +100,7 @@ async fn exec_in(
     within: Duration,
 ) -> Result<ActionResult, Error> {
     let container = exec.container.clone().unwrap_or_else(|| victim.main_container(experiment.ctx).container);
-    let container_names =
-        victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let container_names: Vec<&str> = container_names.map(|container| container.name.as_str()).collect();
+    let container_names: Vec<&str> = all_containers(&victim.pod).map(|container| container.name.as_str()).collect();
     if !container_names.contains(&container.as_str()) {
         let error = Error::input(format!("{} has no container {container}", victim.pod.name_any()));
         return Err(suggest::sentence(&container, container_names).into_iter().fold(error, Error::hint));
