@@ -17,7 +17,7 @@ use embedded_apimachinery::delays::MetDelays;
 use embedded_traffic::diversion::Diversion;
 use embedded_traffic::{Counters, TrafficFault};
 use parking_lot::Mutex;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
 use crate::address::{
@@ -138,7 +138,7 @@ impl ClusterNetwork {
 
     /// Creates the namespace of a node, and registers its name for faults.
     pub async fn add_node(&self, name: &str, node: NodeIndex) -> Result<()> {
-        self.faults().add_node(name, node).await;
+        self.shared.faults.add_node(name, node).await;
         let shared = self.shared.clone();
         let namespace = blocking(move || shared.add_namespace(node.address(), NODE_SYSCTLS)).await?;
         self.shared.nodes.add(name, node, namespace);
@@ -215,26 +215,22 @@ impl ClusterNetwork {
     /// The pods that the fault names are resolved to addresses only while [`ClusterNetwork::run`] is running. If such a
     /// pod is recreated with another address, the fault applies to the new address.
     pub async fn disturb(&self, name: &str, fault: TrafficFault) -> Result<()> {
-        self.faults().put(self.namespace(), name, fault).await
+        self.shared.faults.put(self.namespace(), name, fault).await
     }
 
     /// Heals a fault. Succeeds if there is none of this name.
     pub async fn restore(&self, name: &str) -> Result<()> {
-        self.faults().remove(self.namespace(), name).await
+        self.shared.faults.remove(self.namespace(), name).await
     }
 
     /// The packet counters of a fault.
     pub async fn counters(&self, name: &str) -> Result<Counters> {
-        self.faults().counters(self.namespace(), name).await
+        self.shared.faults.counters(self.namespace(), name).await
     }
 
     /// The current nftables ruleset: Services, policies, faults.
     pub async fn rules(&self) -> Result<String> {
         nft::rules(self.namespace()).await
-    }
-
-    pub(crate) fn faults(&self) -> &Faults {
-        &self.shared.faults
     }
 
     /// The propagation delays that have affected pods of the cluster.
@@ -248,7 +244,7 @@ impl ClusterNetwork {
         if is_new {
             self.shared.socket.lock().add_address(LOOPBACK, address)?;
         }
-        let listener = self.listen(SocketAddr::from((address, allowed.port))).await?;
+        let listener = self.namespace().listen(SocketAddr::from((address, allowed.port))).await?;
         tokio::spawn(self.shared.egress.clone().relay(listener, allowed.clone()));
         Ok(())
     }
@@ -285,18 +281,9 @@ impl ClusterNetwork {
         &self.shared.late_updates
     }
 
-    pub(crate) fn coverage(&self) -> &Coverage {
-        &self.shared.coverage
-    }
-
     /// Opens a connection from the cluster's namespace. There is no timeout.
     pub async fn connect(&self, to: SocketAddr) -> Result<TcpStream> {
         self.namespace().connect(to).await
-    }
-
-    /// A listener in the cluster's namespace.
-    pub async fn listen(&self, at: SocketAddr) -> Result<TcpListener> {
-        self.namespace().listen(at).await
     }
 
     /// Opens a connection from the namespace of the pod with this uid. There is no timeout.
@@ -310,14 +297,16 @@ impl ClusterNetwork {
     /// hosts, until `shutdown`. Returns early only when one of its sockets cannot be served.
     pub async fn run(&self, store: Arc<Store>, delays: Delays, shutdown: CancellationToken) -> Result<()> {
         let at = SocketAddr::from((DNS_SERVER, dns::server::PORT));
-        let answers = dns::Answers::new(
-            store.clone(),
-            self.shared.dns_cache.clone(),
-            delays.dns_cache,
-            self.met_delays().clone(),
-        );
-        let answers = answers.with_egress(self.egress().clone()).with_misses(self.dns_misses().clone());
-        let answers = answers.with_diverted(self.shared.diverted.clone());
+        let answers = dns::Answers {
+            is_for_nodes: false,
+            store: store.clone(),
+            cache_time: delays.dns_cache,
+            met: self.shared.met.clone(),
+            cache: self.shared.dns_cache.clone(),
+            egress: self.shared.egress.clone(),
+            diverted: self.shared.diverted.clone(),
+            misses: self.shared.dns_misses.clone(),
+        };
         let of_nodes = SocketAddr::from((NODE_DNS_SERVER, dns::server::PORT));
         let node_dns = dns::serve(answers.for_nodes(), self.namespace(), of_nodes, shutdown.clone()).await?;
         let dns = dns::serve(answers, self.namespace(), at, shutdown.clone()).await?;
@@ -332,8 +321,8 @@ impl ClusterNetwork {
         let network = policies::Network {
             namespace: self.namespace(),
             attached: &|| self.attached(),
-            coverage: self.coverage(),
-            faults: self.faults(),
+            coverage: &self.shared.coverage,
+            faults: &self.shared.faults,
             met_delays: self.met_delays(),
         };
         let host_ports = host_ports::run(store.clone(), self.namespace(), &self.shared.nodes, shutdown.clone());

@@ -89,11 +89,7 @@ impl RouteSocket {
 
     /// Adds a default route through one interface to a separate routing table.
     pub fn route_all(&mut self, index: u32, table: u32) -> Result<()> {
-        let all = RouteMessageBuilder::<Ipv4Addr>::new()
-            .destination_prefix(Ipv4Addr::UNSPECIFIED, 0)
-            .output_interface(index)
-            .scope(RouteScope::Link)
-            .table_id(table);
+        let all = link_route((Ipv4Addr::UNSPECIFIED, 0), index).table_id(table);
         self.add_route(all.build()).doing(|| format!("route everything to interface {index}"))
     }
 

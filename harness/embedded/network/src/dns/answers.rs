@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use embedded_apimachinery::Store;
 use embedded_apimachinery::delays::{Delay, DelayKind, MetDelays};
-use embedded_apimachinery::object::{self, Object, bool_at, str_at};
+use embedded_apimachinery::object::{self, Object, bool_at, pod_is_terminal, str_at};
 use embedded_apimachinery::replacement::closeness;
 use embedded_apimachinery::resource::{PODS, SERVICES};
 use embedded_traffic::diversion;
@@ -28,19 +28,21 @@ const CAPACITY: usize = 9984;
 const TTL: Duration = Duration::from_secs(5);
 
 /// The caching resolver.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Answers {
-    /// Whether the zone of the cluster is served.
-    knows_cluster: bool,
-    store: Arc<Store>,
+    /// Whether this is the resolver of the nodes, which does not serve the zone of the cluster.
+    pub is_for_nodes: bool,
+    pub store: Arc<Store>,
     /// How long an answer is cached. With zero, each answer is computed from the current API objects.
-    cache_time: Duration,
+    pub cache_time: Duration,
     /// Records the pods that get a stale answer.
-    met: MetDelays,
-    cache: Cache,
-    egress: Egress,
-    diverted: Diverted,
-    misses: Misses,
+    pub met: MetDelays,
+    pub cache: Cache,
+    /// Has the addresses of allowed hosts outside of the cluster, and records queries for other hosts.
+    pub egress: Egress,
+    pub diverted: Diverted,
+    /// Records the queries for names that do not exist.
+    pub misses: Misses,
 }
 
 /// The cached answers. Cheap to clone: clones share the same data.
@@ -62,39 +64,16 @@ struct CachedAnswer {
 }
 
 impl Answers {
-    pub fn new(store: Arc<Store>, cache: Cache, cache_time: Duration, met: MetDelays) -> Self {
-        let (egress, diverted, misses) = Default::default();
-        Self { knows_cluster: true, store, cache_time, met, cache, egress, diverted, misses }
-    }
-
     /// The resolver of the nodes, which knows the same hosts outside of the cluster, but no name inside.
     #[must_use]
     pub fn for_nodes(&self) -> Self {
-        Self { knows_cluster: false, cache_time: Duration::ZERO, ..self.clone() }
-    }
-
-    /// Lets the resolver answer for allowed hosts outside of the cluster, and record queries for other hosts.
-    #[must_use]
-    pub fn with_egress(self, egress: Egress) -> Self {
-        Self { egress, ..self }
-    }
-
-    /// Lets the resolver answer for diverted hosts.
-    #[must_use]
-    pub fn with_diverted(self, diverted: Diverted) -> Self {
-        Self { diverted, ..self }
-    }
-
-    /// Lets the resolver record the queries for names that do not exist.
-    #[must_use]
-    pub fn with_misses(self, misses: Misses) -> Self {
-        Self { misses, ..self }
+        Self { is_for_nodes: true, cache_time: Duration::ZERO, ..self.clone() }
     }
 
     /// Answers a query from the address `client`. Returns the answer and its TTL.
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut current =
-            if self.knows_cluster { zone::resolve(self.store.as_ref(), name, kind) } else { Answer::default() };
+            if self.is_for_nodes { Answer::default() } else { zone::resolve(self.store.as_ref(), name, kind) };
         if let Some(name) = unknown_name(name, &current) {
             if let Some(service) = self.replacement(&name) {
                 let records = zone::resolve(self.store.as_ref(), &service, kind).answers.into_iter();
@@ -174,9 +153,8 @@ impl Answers {
     fn pod_at(&self, client: IpAddr) -> Option<Object> {
         let address = client.to_string();
         let pods = self.store.list(&PODS, None);
-        let has_ended = |pod: &Object| matches!(str_at(pod, "/status/phase"), "Succeeded" | "Failed");
         let has_address = |pod: &Object| {
-            str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !has_ended(pod)
+            str_at(pod, "/status/podIP") == address && !bool_at(pod, "/spec/hostNetwork") && !pod_is_terminal(pod)
         };
         pods.into_iter().find(has_address)
     }
@@ -210,7 +188,7 @@ mod tests {
         let store = Arc::new(Store::default());
         let pod = json!({"metadata": {"name": "web"}, "status": {"phase": "Running", "podIP": "10.244.1.2"}});
         store.add(&PODS, "ns", pod);
-        (store.clone(), Answers::new(store, Cache::default(), cache_time, MetDelays::default()))
+        (store.clone(), Answers { store, cache_time, ..Answers::default() })
     }
 
     #[test]

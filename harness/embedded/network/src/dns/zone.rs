@@ -16,12 +16,13 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use embedded_apimachinery::Store;
-use embedded_apimachinery::object::{self, bool_at, int_at, list_at, str_at};
+use embedded_apimachinery::object::{self, bool_at, list_at, str_at};
 use embedded_apimachinery::resource::{ENDPOINT_SLICES, NAMESPACES, SERVICES};
 use hickory_server::proto::rr::RecordType;
 use serde_json::Value;
 
 use crate::address::CLUSTER_DOMAIN;
+use crate::ports::number_at;
 use crate::services::endpoints::is_ready;
 use crate::services::frontends::{cluster_ips, slices_of};
 
@@ -65,8 +66,7 @@ pub fn resolve(store: &Store, name: &str, kind: RecordType) -> Answer {
     let mut wanted = name.to_owned();
     for _ in 0..ALIAS_LIMIT {
         let Some(records) = records_at(store, &wanted) else {
-            // The alias exists, even when its target is not in this zone.
-            answer.exists |= !answer.answers.is_empty();
+            // An alias that led here exists, even though its target is not in this zone.
             return answer;
         };
         answer.exists = true;
@@ -284,7 +284,7 @@ fn ports_at(object: &Value, pointer: &str) -> Vec<Port> {
         Some(Port {
             name: str_at(port, "/name").to_owned(),
             protocol: if protocol.is_empty() { "tcp".into() } else { protocol },
-            number: int_at(port, "/port").and_then(|number| u16::try_from(number).ok())?,
+            number: number_at(port, "/port")?,
         })
     };
     list_at(object, pointer).iter().filter_map(port).collect()

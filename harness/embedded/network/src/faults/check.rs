@@ -23,27 +23,27 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Delay { .. } => between_pods(fault)?,
         _ => {}
     }
-    let is_invalid_address =
-        |party: &&Party| matches!(party, Party::Address { address: text } if block(text).is_none());
-    match fault.from.iter().chain(&fault.to).find(is_invalid_address) {
-        Some(Party::Address { address: text }) => Err(format!("{text:?} is not an IPv4 address or CIDR block")),
-        _ => Ok(()),
+    match addresses(fault).find(|text| block(text).is_none()) {
+        Some(text) => Err(format!("{text:?} is not an IPv4 address or CIDR block")),
+        None => Ok(()),
     }
 }
 
 /// Rejects a delay fault that names an address outside the pod CIDR, because only traffic between pods can be delayed.
 fn between_pods(fault: &TrafficFault) -> Result<(), String> {
     let pods = Addresses::block(POD_CIDR).unwrap_or_default();
-    let is_outside_pods = |party: &&Party| match party {
-        Party::Address { address: text } => block(text).is_some_and(|block| !block.without(&pods).is_empty()),
-        _ => false,
-    };
-    match fault.from.iter().chain(&fault.to).find(is_outside_pods) {
-        Some(Party::Address { address: text }) => {
-            Err(format!("only traffic between pods can be delayed, and {text} is not within the pod CIDR"))
-        }
-        _ => Ok(()),
+    match addresses(fault).find(|text| block(text).is_some_and(|block| !block.without(&pods).is_empty())) {
+        Some(text) => Err(format!("only traffic between pods can be delayed, and {text} is not within the pod CIDR")),
+        None => Ok(()),
     }
+}
+
+/// The addresses and CIDR blocks that a fault names.
+fn addresses(fault: &TrafficFault) -> impl Iterator<Item = &str> {
+    fault.from.iter().chain(&fault.to).filter_map(|party| match party {
+        Party::Address { address } => Some(address.as_str()),
+        _ => None,
+    })
 }
 
 /// Validates a fault's name, which becomes part of a table's name.

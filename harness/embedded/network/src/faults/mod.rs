@@ -91,7 +91,7 @@ impl Faults {
             }
             _ => None,
         };
-        let text = nft::render(name, &fault, &sides, detour.as_ref());
+        let text = nft::render(name, &fault, &sides, detour.as_ref().map(|detour| detour.number));
         if let Err(error) = tables::load(namespace, "load the rules of a fault with `nft`", text).await {
             // Ignore an error of the cleanup, so that the error from loading the rules is reported.
             let _ = close(Some(ActiveFault { fault, sides, detour })).await;

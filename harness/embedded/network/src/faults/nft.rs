@@ -5,7 +5,7 @@ use std::fmt::Write;
 use embedded_traffic::{Effect, TrafficFault, rules};
 
 use super::Sides;
-use super::delay::{Detour, PREFIX};
+use super::delay::{PREFIX, device};
 use crate::address::POD_CIDR;
 use crate::address_set::Addresses;
 use crate::nft::{replace_table, set};
@@ -21,19 +21,9 @@ pub(crate) fn pass_returning() -> String {
     format!("iifname \"{PREFIX}*\" accept")
 }
 
-/// Renders the whole table, which replaces an existing one when loaded. `detour` is set for a delay.
-pub(crate) fn render(name: &str, fault: &TrafficFault, sides: &Sides, detour: Option<&Detour>) -> String {
-    let route = detour.map(|detour| DetourRoute { device: detour.device(), mark: detour.mark() });
-    table_of(name, fault, sides, route.as_ref())
-}
-
-/// The device and mark that route delayed packets out of the kernel.
-struct DetourRoute {
-    device: String,
-    mark: u32,
-}
-
-fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, route: Option<&DetourRoute>) -> String {
+/// Renders the whole table, which replaces an existing one when loaded. `detour` is set for a delay, and is the number
+/// of its device.
+pub(crate) fn render(name: &str, fault: &TrafficFault, sides: &Sides, detour: Option<u16>) -> String {
     let mut text = replace_table(&table(name));
     for (name, addresses) in [("from", &sides.from), ("to", &sides.to)] {
         set(&mut text, &format!("set {name}"), "ipv4_addr\n\t\tflags interval", addresses.texts());
@@ -43,20 +33,20 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, route: Option<&Deto
         add_unanswered(&mut text);
     }
     text.push_str("\tchain judge {\n");
-    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", route);
+    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", detour);
     if fault.both_ways {
-        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", route);
+        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", detour);
     }
     text.push_str("\t}\n");
     // Priority -50 is after DNAT for Services, and before the policies accept the replies of established connections. A
     // delay uses `prerouting`, because its mark must be set before the packet is routed.
-    let hooks: &[&str] = if route.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
+    let hooks: &[&str] = if detour.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
     for hook in hooks {
         let pass = if *hook == "output" { String::new() } else { format!("\t\t{}\n", pass_returning()) };
         let _ =
             writeln!(text, "\tchain {hook} {{\n\t\ttype filter hook {hook} priority -50\n{pass}\t\tjump judge\n\t}}");
     }
-    if let Some(DetourRoute { device, .. }) = route {
+    if let Some(device) = detour.map(device::name) {
         let _ = writeln!(text, "\tchain returning {{\n\t\ttype filter hook prerouting priority -300");
         let _ = writeln!(text, "\t\tiifname \"{device}\" notrack\n\t}}");
     }
@@ -111,10 +101,10 @@ pub fn remove(name: &str) -> String {
     format!("table ip {table} {{\n}}\ndelete table ip {table}\n")
 }
 
-fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, route: Option<&DetourRoute>) {
-    let rules = match route {
+fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, detour: Option<u16>) {
+    let rules = match detour.map(device::mark) {
         None => [remember_unanswered(fault, parties), rules::drops(fault, parties)].concat(),
-        Some(DetourRoute { mark, .. }) => {
+        Some(mark) => {
             let pods = format!("ip saddr {POD_CIDR} ip daddr {POD_CIDR}");
             let rule = |ports| format!("{parties} {pods} {ports}counter name seen meta mark set {mark:#x}");
             rules::ports(fault).into_iter().map(rule).collect()
@@ -137,7 +127,7 @@ mod tests {
 
     #[test]
     fn each_direction_has_its_own_parties() {
-        let text = table_of("x", &fault(true, &[], Effect::Partition), &Sides::default(), None);
+        let text = render("x", &fault(true, &[], Effect::Partition), &Sides::default(), None);
         let rules: Vec<&str> = text.lines().map(str::trim).filter(|line| line.starts_with("ip saddr")).collect();
         let drops = |addresses| format!("{addresses} counter name seen counter name dropped drop");
         assert_eq!(rules, ["ip saddr @from ip daddr @to", "ip saddr @to ip daddr @from"].map(drops));
@@ -147,8 +137,7 @@ mod tests {
     #[test]
     fn delayed_packets_are_marked_on_their_way_out_and_left_alone_on_their_way_back() {
         let fault = fault(false, &[80], Effect::Delay { ms: 9 });
-        let text =
-            table_of("x", &fault, &Sides::default(), Some(&DetourRoute { device: "delay7".into(), mark: 0x4400_0007 }));
+        let text = render("x", &fault, &Sides::default(), Some(7));
         let pods = "ip saddr 10.244.0.0/16 ip daddr 10.244.0.0/16";
         let ports = "meta l4proto { tcp, udp, sctp } th dport { 80 }";
         for expected in [

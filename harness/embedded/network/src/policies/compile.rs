@@ -132,13 +132,10 @@ fn compile_rule(peer_pods: PeerPods<'_>, policy: &Policy, rule: &Rule, direction
         peers,
         ports,
     };
-    let Some(ports) = &rule.ports else {
-        return if peers.as_ref().is_some_and(Addresses::is_empty) { vec![] } else { vec![allow(peers, None)] };
-    };
-    let numbered = ports.iter().filter_map(|port| range(port, direction, pod));
-    let mut all = vec![allow(peers, Some(PortRange::join(numbered)))];
+    let numbered = |ports: &[Port]| PortRange::join(ports.iter().filter_map(|port| range(port, direction, pod)));
+    let mut all = vec![allow(peers, rule.ports.as_deref().map(numbered))];
     if direction == Direction::Egress {
-        let named = named_ports_of_peers(peer_pods, policy, rule, ports);
+        let named = named_ports_of_peers(peer_pods, policy, rule);
         all.extend(named.into_iter().map(|(range, peers)| allow(Some(peers), Some(BTreeSet::from([range])))));
     }
     let empty = |allow: &Allow| {
@@ -165,14 +162,9 @@ fn range(port: &Port, direction: Direction, pod: &Pod) -> Option<PortRange> {
 
 /// Resolves the named ports of an egress rule on each of the rule's peers. Returns the peers' addresses, grouped by the
 /// resolved port number.
-fn named_ports_of_peers(
-    peer_pods: PeerPods<'_>,
-    policy: &Policy,
-    rule: &Rule,
-    ports: &[Port],
-) -> BTreeMap<PortRange, Addresses> {
+fn named_ports_of_peers(peer_pods: PeerPods<'_>, policy: &Policy, rule: &Rule) -> BTreeMap<PortRange, Addresses> {
     let mut found: BTreeMap<PortRange, Addresses> = BTreeMap::new();
-    for port in ports {
+    for port in rule.ports.iter().flatten() {
         let PortNumber::Named(name) = &port.number else { continue };
         let selected = |pod: &&Arc<Pod>| {
             rule.peers

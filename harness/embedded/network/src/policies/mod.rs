@@ -84,7 +84,7 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
     let mut input = CompilerInput::default();
     let mut table = LoadedTable::new(WHAT);
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
-    let mut membership = network.coverage.membership();
+    let mut membership = network.coverage.membership.subscribe();
     loop {
         // Read the attached pods before draining the watcher, so that the changes include the object of every attached
         // pod.
@@ -152,10 +152,9 @@ impl CompilerInput {
     /// Updates the input from these changes, which `store` already contains. Returns whether the rules may be affected.
     fn apply_changes(&mut self, changes: &[Change], store: &Store) -> bool {
         let differs = |change: &Change, pointer: &str| {
-            let part = |object: &Option<_>| {
-                object.as_ref().map(|object: &embedded_apimachinery::Object| object.pointer(pointer).cloned())
-            };
-            part(&change.before) != part(&change.after)
+            let [before, after] =
+                [&change.before, &change.after].map(|object| object.as_deref().map(|object| object.pointer(pointer)));
+            before != after
         };
         let any = |resource: GroupResource, pointer: &str| {
             changes.iter().any(|change| change.resource == resource && differs(change, pointer))
@@ -193,6 +192,7 @@ fn dns() -> Arc<Pod> {
 }
 
 /// Tracks which pods the loaded rules cover.
+#[derive(Default)]
 pub(crate) struct Coverage {
     /// The version of the set of attached pods; each change increments it.
     membership: watch::Sender<u64>,
@@ -204,12 +204,6 @@ struct InForce {
     /// Set once the task that updates the rules has stopped.
     ended: bool,
     membership: u64,
-}
-
-impl Default for Coverage {
-    fn default() -> Self {
-        Self { membership: watch::Sender::new(0), rules: watch::Sender::new(InForce::default()) }
-    }
 }
 
 impl Coverage {
@@ -233,10 +227,6 @@ impl Coverage {
             Ok(_) => Ok(()),
             Err(late) => Err(std::io::Error::from(late)).doing(|| "apply network policies to a pod"),
         }
-    }
-
-    fn membership(&self) -> watch::Receiver<u64> {
-        self.membership.subscribe()
     }
 
     fn covered(&self, membership: u64) {

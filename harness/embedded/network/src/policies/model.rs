@@ -5,11 +5,11 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::address_set::Addresses;
+pub use crate::ports::Protocol;
+use crate::ports::number_at;
 use embedded_apimachinery::object::{self, int_at, list_at, str_at};
-use embedded_apimachinery::selector::LabelSelector;
+use embedded_apimachinery::selector::{LabelSelector, Labels};
 use serde_json::Value;
-
-pub type Labels = BTreeMap<String, String>;
 
 /// A cluster as far as policies see it.
 #[derive(Clone, Debug, Default)]
@@ -40,14 +40,6 @@ pub struct NamedPort {
     pub name: String,
     pub protocol: Protocol,
     pub number: u16,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
-#[strum(serialize_all = "lowercase")]
-pub enum Protocol {
-    Tcp,
-    Udp,
-    Sctp,
 }
 
 /// A NetworkPolicy. A direction that it does not restrict is `None`.
@@ -91,23 +83,6 @@ pub enum PortNumber {
     Named(String),
 }
 
-impl Protocol {
-    /// The protocol of a port; `None` for an unknown one.
-    pub fn from_port(port: &Value) -> Option<Self> {
-        match str_at(port, "/protocol") {
-            "TCP" | "" => Some(Self::Tcp),
-            "UDP" => Some(Self::Udp),
-            "SCTP" => Some(Self::Sctp),
-            _ => None,
-        }
-    }
-
-    /// The protocol's name in nftables.
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-}
-
 impl Pod {
     /// Reads the Pod object of a pod that is attached to the network at `address`.
     pub fn from_object(pod: &Value, address: Ipv4Addr, node: Option<Ipv4Addr>) -> Self {
@@ -134,7 +109,7 @@ impl Pod {
 impl NamedPort {
     fn from_json(port: &Value) -> Option<Self> {
         let name = Some(str_at(port, "/name")).filter(|name| !name.is_empty())?;
-        let number = int_at(port, "/containerPort").and_then(|number| u16::try_from(number).ok())?;
+        let number = number_at(port, "/containerPort")?;
         Some(Self { name: name.to_owned(), protocol: Protocol::from_port(port)?, number })
     }
 }

@@ -17,6 +17,7 @@ use super::pods::PodStart;
 const SHORTEST: Duration = Duration::from_millis(50);
 
 /// The newcomers, and the time at which each started pod becomes a peer.
+#[derive(Default)]
 pub(super) struct Newcomers {
     /// The upper bound of the time from a pod's start until it is a peer. With zero, no pod is ever a newcomer.
     longest: Duration,
@@ -33,14 +34,7 @@ pub(super) struct Newcomers {
 
 impl Newcomers {
     pub fn new(longest: Duration, draw: DelaySampler) -> Self {
-        Self {
-            longest,
-            draw,
-            started: BTreeMap::new(),
-            peer_from: BTreeMap::new(),
-            addresses: BTreeSet::new(),
-            drawn: BTreeMap::new(),
-        }
+        Self { longest, draw, ..Self::default() }
     }
 
     /// Updates the state from all attached pods. Returns whether the set of newcomers changed.
@@ -103,6 +97,10 @@ mod tests {
         Newcomers::new(longest, DelaySampler { seed: 1 })
     }
 
+    fn pod(template: &str, has_started: bool) -> impl Iterator<Item = PodStart<'_>> {
+        std::iter::once(PodStart { template, address: POD, has_started })
+    }
+
     #[test]
     fn delays_differ_by_pod_and_are_the_same_in_each_run_with_a_seed() {
         let delays = |longest| -> Vec<Duration> {
@@ -130,32 +128,19 @@ mod tests {
             (late * 2, true, false, false, Duration::MAX),
         ] {
             let now = start + after;
-            assert_eq!(
-                newcomers.update([PodStart { template: "web-", address: POD, has_started }].into_iter(), now),
-                has_changed,
-                "{after:?}"
-            );
+            assert_eq!(newcomers.update(pod("web-", has_started), now), has_changed, "{after:?}");
             assert_eq!(newcomers.addresses().contains(&POD), is_new, "{after:?}");
             assert_eq!(newcomers.next_within(now), next, "{after:?}");
             assert_eq!(newcomers.drawn_delay(POD), (after == late).then_some(delay), "{after:?}");
         }
         assert!(!newcomers.update(std::iter::empty(), start + late * 3));
-        assert!(
-            newcomers.update(
-                [PodStart { template: "other", address: POD, has_started: true }].into_iter(),
-                start + late * 3
-            ),
-            "the address has a new owner"
-        );
+        assert!(newcomers.update(pod("other", true), start + late * 3), "the address has a new owner");
     }
 
     #[test]
     fn without_a_delay_there_are_no_newcomers() {
         let mut newcomers = newcomers(Duration::ZERO);
-        assert!(
-            !newcomers
-                .update([PodStart { template: "web-", address: POD, has_started: false }].into_iter(), Instant::now())
-        );
+        assert!(!newcomers.update(pod("web-", false), Instant::now()));
         assert!(newcomers.addresses().is_empty());
         assert_eq!(newcomers.next_within(Instant::now()), Duration::MAX);
     }

@@ -10,7 +10,7 @@
 //! Only pod-to-pod traffic can take a detour. Traffic that the namespace itself sends or receives (nodes, API server,
 //! DNS, external hosts) cannot.
 
-mod device;
+pub(super) mod device;
 pub mod held;
 
 use std::io;
@@ -37,7 +37,8 @@ const BATCH: usize = 64;
 
 /// The device and the task that delay the packets of one fault. Both end after this value is closed or dropped.
 pub(crate) struct Detour {
-    number: u16,
+    /// Determines the name of the device, and the mark that routes packets to it.
+    pub number: u16,
     namespace: NetNs,
     counts: Arc<Counts>,
     closing: CancellationToken,
@@ -58,15 +59,6 @@ impl Detour {
         let closing = CancellationToken::new();
         tokio::spawn(relay(device, Held::new(delay), counts.clone(), closing.clone()));
         Ok(Self { number, namespace: namespace.clone(), counts, closing })
-    }
-
-    /// The mark that routes packets into this detour.
-    pub fn mark(&self) -> u32 {
-        device::mark(self.number)
-    }
-
-    pub fn device(&self) -> String {
-        device::name(self.number)
     }
 
     /// The numbers of delayed and of dropped packets.
