@@ -14,7 +14,7 @@ static COUNTER: AtomicU64 = AtomicU64::new(1);
 impl Store {
     /// Stores a new object, with a uid of its own.
     pub fn add(&self, resource: &GroupResource, namespace: &str, mut object: Value) -> Object {
-        let metadata = object::metadata_mut(&mut object);
+        let metadata = object::map_at_mut(&mut object, &["metadata"]);
         metadata.insert("namespace".into(), namespace.into());
         metadata.insert("uid".into(), format!("uid-{:08}", COUNTER.fetch_add(1, Ordering::Relaxed)).into());
         metadata.insert("creationTimestamp".into(), timestamp::now().into());

@@ -119,19 +119,10 @@ pub fn owner_references(object: &Value) -> &[Value] {
     list_at(object, "/metadata/ownerReferences")
 }
 
-/// The owner reference that has `controller: true`.
-pub fn controller_ref(object: &Value) -> Option<&Value> {
-    owner_references(object).iter().find(|r| bool_at(r, "/controller"))
-}
-
 /// Whether `owner` (by uid) is the controller of `object`.
 pub fn is_controlled_by(object: &Value, owner: &Value) -> bool {
-    controller_ref(object).is_some_and(|r| str_at(r, "/uid") == uid(owner))
-}
-
-/// `metadata` as a mutable map, created if missing.
-pub fn metadata_mut(object: &mut Value) -> &mut Map<String, Value> {
-    map_at_mut(object, &["metadata"])
+    let controller = owner_references(object).iter().find(|reference| bool_at(reference, "/controller"));
+    controller.is_some_and(|reference| str_at(reference, "/uid") == uid(owner))
 }
 
 /// The JSON object at a path of keys, created if missing. Non-object values on the path are replaced.

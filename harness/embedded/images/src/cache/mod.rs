@@ -20,7 +20,7 @@ pub(crate) mod unpack;
 pub mod worker;
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -234,9 +234,7 @@ impl Slot {
 
 /// The size of the layer that has this lock file; `None` if the layer is incomplete.
 fn size_of(lock: &Path) -> Option<u64> {
-    let mut text = String::new();
-    File::open(lock.with_extension("size")).ok()?.read_to_string(&mut text).ok()?;
-    text.trim().parse().ok()
+    fs::read_to_string(lock.with_extension("size")).ok()?.trim().parse().ok()
 }
 
 /// Copies a blob to the worker, and checks that the blob has the announced size. The last chunk is held back until the
