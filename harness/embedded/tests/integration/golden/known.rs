@@ -10,40 +10,32 @@ pub type Known = BTreeMap<String, Differences>;
 
 /// The known differences of one recording. Each entry of `at` and `races` is a prefix of a difference's message, such
 /// as `step 9 (status): /body/status/replicas`.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, PartialEq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Differences {
+    pub file: String,
     pub reason: String,
     /// The differences that occur in every replay.
+    #[serde(default)]
     pub at: Vec<String>,
     /// The differences that occur only in some replays, because the recording shows a short-lived state.
+    #[serde(default)]
     pub races: Vec<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Entry {
-    file: String,
-    reason: String,
-    #[serde(default)]
-    at: Vec<String>,
-    #[serde(default)]
-    races: Vec<String>,
 }
 
 /// Parses the list from YAML. It is an error if an entry has no reason, lists no differences, names an unknown
 /// recording, or names the same recording as an earlier entry.
 pub fn parse(text: &str, recordings: &[String]) -> Result<Known, String> {
     let mut known = Known::new();
-    for Entry { file, reason, at, races } in
-        serde_saphyr::from_str::<Vec<Entry>>(text).map_err(|error| error.to_string())?
-    {
-        if reason.trim().is_empty() || (at.is_empty() && races.is_empty()) {
+    for entry in serde_saphyr::from_str::<Vec<Differences>>(text).map_err(|error| error.to_string())? {
+        let file = entry.file.clone();
+        if entry.reason.trim().is_empty() || (entry.at.is_empty() && entry.races.is_empty()) {
             return Err(format!("{file} has no reason, or does not say where it differs"));
         }
         if !recordings.contains(&file) {
             return Err(format!("there is no recording {file}"));
         }
-        if known.insert(file.clone(), Differences { reason, at, races }).is_some() {
+        if known.insert(file.clone(), entry).is_some() {
             return Err(format!("{file} is listed twice"));
         }
     }

@@ -3,12 +3,15 @@
 use std::path::Path;
 use std::time::Duration;
 
-use futures::StreamExt;
+use futures::TryStreamExt;
 use live_test::Failed;
 use regex::Regex;
+use reqwest::Response;
 use reqwest::header::{CONTENT_TYPE, HeaderMap};
 use serde_json::{Value, json};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, Lines};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio_util::io::StreamReader;
 
 use super::client::{Answer, Client, Request};
 use super::rules::matcher::{Matcher, truncate};
@@ -200,10 +203,7 @@ impl Replay<'_> {
     /// and is then deleted.
     async fn wait_for(&self, path: &str, until: &[Value], deadline: Instant) -> Result<Value, Failed> {
         let mut changes = match watch_of(path) {
-            Some(watch) => {
-                let response = self.client.watch(&watch, &[]).await?;
-                Some(Lines { stream: Box::pin(response.bytes_stream()), buffer: Vec::new() })
-            }
+            Some(watch) => Some(lines_of(self.client.watch(&watch, &[]).await?)),
             None => None,
         };
         let mut met_meanwhile = None;
@@ -215,10 +215,10 @@ impl Replay<'_> {
                 return Ok(answer.body);
             }
             while let Some(lines) = &mut changes
-                && let Ok(Ok(Some(line))) = timeout_at(next_look, lines.next()).await
+                && let Ok(Ok(Some(line))) = timeout_at(next_look, lines.next_line()).await
             {
                 // A refused watch returns one line that is not an event.
-                let Ok(Value::Object(mut event)) = serde_json::from_slice(&line) else { break };
+                let Ok(Value::Object(mut event)) = serde_json::from_str(&line) else { break };
                 let body = event.remove("object").unwrap_or_default();
                 let seen = Answer { status: 200, headers: HeaderMap::new(), body };
                 if self.unmet(until, &seen)?.is_empty() {
@@ -265,16 +265,16 @@ impl Replay<'_> {
             let found = json!({"status": status, "body": self.variables.strip(&body)});
             return Ok(self.matcher.differences(&step["expect"], &found));
         }
-        let mut lines = Lines { stream: Box::pin(response.bytes_stream()), buffer: Vec::new() };
+        let mut lines = lines_of(response);
         let mut events: Vec<Value> = Vec::new();
         let mut done = false;
         while !done {
-            let Ok(line) = timeout_at(deadline, lines.next()).await else {
+            let Ok(line) = timeout_at(deadline, lines.next_line()).await else {
                 let seen = truncate(json!(events).to_string(), 3000);
                 return Err(format!("the watch timed out after {seen}").into());
             };
             let Some(line) = line? else { break };
-            let event: Value = serde_json::from_slice(&line)?;
+            let event: Value = serde_json::from_str(&line)?;
             self.save(&watch["save"], &event);
             let until = watch["until"].as_str().map(|until| self.variables.fill(until));
             done = until.is_some_and(|until| holds(&until, 200, &event) == Ok(true));
@@ -324,27 +324,6 @@ fn list(value: &Value) -> Vec<Value> {
 }
 
 /// The lines of a streamed body.
-struct Lines<S> {
-    stream: S,
-    buffer: Vec<u8>,
-}
-
-impl<S, B> Lines<S>
-where
-    S: futures::Stream<Item = reqwest::Result<B>> + Unpin,
-    B: AsRef<[u8]>,
-{
-    /// The next line; `None` when the server ended the stream.
-    async fn next(&mut self) -> Result<Option<Vec<u8>>, Failed> {
-        loop {
-            if let Some(end) = self.buffer.iter().position(|byte| *byte == b'\n') {
-                let rest = self.buffer.split_off(end + 1);
-                return Ok(Some(std::mem::replace(&mut self.buffer, rest)));
-            }
-            match self.stream.next().await {
-                Some(chunk) => self.buffer.extend_from_slice(chunk?.as_ref()),
-                None => return Ok(None),
-            }
-        }
-    }
+fn lines_of(response: Response) -> Lines<impl AsyncBufRead + Unpin> {
+    StreamReader::new(Box::pin(response.bytes_stream().map_err(std::io::Error::other))).lines()
 }

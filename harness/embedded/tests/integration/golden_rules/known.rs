@@ -7,7 +7,7 @@ fn the_list_is_read_strictly() {
     let known = parse("- {file: a, reason: slow, at: [step 1]}\n- {file: b, reason: odd, at: [step 2]}", &recordings);
     assert_eq!(
         known.expect("a list")["b"],
-        Differences { reason: "odd".into(), at: vec!["step 2".into()], races: Vec::new() }
+        Differences { file: "b".into(), reason: "odd".into(), at: vec!["step 2".into()], races: Vec::new() }
     );
     for wrong in [
         "- {file: c, reason: x, at: [y]}",
@@ -22,14 +22,14 @@ fn the_list_is_read_strictly() {
 }
 
 fn differences_must_match_the_list_exactly() {
-    let known = Differences { reason: "why".into(), at: vec!["step 1: /a".into()], races: vec!["step 3".into()] };
+    let known = parse("- {file: a, reason: why, at: ['step 1: /a'], races: [step 3]}", &["a".into()]).expect("a list");
     let listed = "step 1: /a: expected 1, got 2".to_owned();
     let other = "step 2: /b: missing".to_owned();
     assert_eq!(verdict(&[], None), Ok(()));
-    assert_eq!(verdict(std::slice::from_ref(&listed), Some(&known)), Ok(()));
-    assert_eq!(verdict(&[listed.clone(), "step 3: /c: unexpected 1".into()], Some(&known)), Ok(()));
-    assert!(verdict(&[], Some(&known)).is_err_and(|error| error.contains("take that off")));
-    assert!(verdict(&[listed, other.clone()], Some(&known)).is_err_and(|error| error.contains("step 2: /b")));
+    assert_eq!(verdict(std::slice::from_ref(&listed), known.get("a")), Ok(()));
+    assert_eq!(verdict(&[listed.clone(), "step 3: /c: unexpected 1".into()], known.get("a")), Ok(()));
+    assert!(verdict(&[], known.get("a")).is_err_and(|error| error.contains("take that off")));
+    assert!(verdict(&[listed, other.clone()], known.get("a")).is_err_and(|error| error.contains("step 2: /b")));
     assert!(verdict(&[other], None).is_err());
 }
 
