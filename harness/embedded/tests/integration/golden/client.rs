@@ -1,7 +1,6 @@
 //! An HTTPS client for one API server, as an administrator or anonymously.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -9,8 +8,6 @@ use base64::engine::general_purpose::STANDARD;
 use live_test::Failed;
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, USER_AGENT};
 use reqwest::{Client as Http, Method, Response};
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -45,11 +42,9 @@ pub struct Answer {
 pub struct Client {
     admin: Http,
     anonymous: Http,
+    /// Like `admin`, but without HTTP/2, which cannot upgrade a connection.
+    upgrading: Http,
     server: String,
-    /// The server's host and port. WebSocket connections use this address and `tls`, which has the administrator's
-    /// credentials.
-    pub address: String,
-    pub tls: Arc<rustls::ClientConfig>,
 }
 
 impl Client {
@@ -75,13 +70,11 @@ impl Client {
             Ok(Http::builder().tls_certs_only([root]).pool_max_idle_per_host(0))
         };
         let identity = reqwest::Identity::from_pem(&[certificate.as_slice(), b"\n", &key].concat())?;
-        let address = server.strip_prefix("https://").ok_or("the server does not speak https")?.to_owned();
         Ok(Self {
-            admin: builder()?.identity(identity).build()?,
+            admin: builder()?.identity(identity.clone()).build()?,
             anonymous: builder()?.build()?,
-            tls: Arc::new(tls(&authority, &certificate, &key)?),
+            upgrading: builder()?.identity(identity).http1_only().build()?,
             server,
-            address,
         })
     }
 
@@ -103,6 +96,20 @@ impl Client {
     /// Starts a watch; the answer's body is still to be read.
     pub async fn watch(&self, path: &str, headers: &[(String, String)]) -> Result<Response, Failed> {
         self.send(&Request { headers, ..Request::get(path) }, WATCH_TIMEOUT).await
+    }
+
+    /// Asks for a WebSocket with one of these subprotocols, as the administrator.
+    pub async fn upgrade(&self, path: &str, protocols: &str) -> Result<Response, Failed> {
+        let request = self
+            .upgrading
+            .get(format!("{}{path}", self.server))
+            .header(USER_AGENT, "golden/1")
+            .header("Connection", "Upgrade")
+            .header("Upgrade", "websocket")
+            .header("Sec-WebSocket-Version", "13")
+            .header("Sec-WebSocket-Key", STANDARD.encode(uuid::Uuid::new_v4().as_bytes()))
+            .header("Sec-WebSocket-Protocol", protocols);
+        Ok(request.send().await?)
     }
 
     async fn send(&self, request: &Request<'_>, timeout: Duration) -> Result<Response, Failed> {
@@ -127,14 +134,4 @@ impl Client {
         }
         Ok(call.send().await?)
     }
-}
-
-fn tls(authority: &[u8], certificate: &[u8], key: &[u8]) -> Result<rustls::ClientConfig, Failed> {
-    let mut roots = rustls::RootCertStore::empty();
-    for root in CertificateDer::pem_slice_iter(authority) {
-        roots.add(root?)?;
-    }
-    let chain = CertificateDer::pem_slice_iter(certificate).collect::<Result<Vec<_>, _>>()?;
-    let key = PrivateKeyDer::from_pem_slice(key)?;
-    Ok(rustls::ClientConfig::builder().with_root_certificates(roots).with_client_auth_cert(chain, key)?)
 }
