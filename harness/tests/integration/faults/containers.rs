@@ -1,6 +1,6 @@
 //! Tests CPU stress, memory stress and clock skew in a container with resource limits, also across container restarts.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, healed, inject, proven, text};
+use super::support::{DEADLINE, Outcome, check, cluster_test, container_of, healed, inject, proven, run_pod};
 use gauntlet_cluster::exec::{ContainerRef, exec};
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Quiet;
@@ -10,12 +10,10 @@ use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::crash::CrashContainer;
 use gauntlet_faults::kinds::skew_clock::{ShiftClock, TimeRead};
 use gauntlet_faults::kinds::stress::{LimitExceeded, StressContainer};
-use gauntlet_faults::pods::{ContainerId, status_of};
+use gauntlet_faults::pods::status_of;
 use gauntlet_recording::Proof;
-use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Api, PostParams};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Instant;
 
 const REDIS: ContainerRef<'static> = ContainerRef { namespace: "default", pod: "a", container: "c" };
@@ -24,7 +22,7 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     a_program_that_exits_at_the_shifted_time_proves_the_skew(fault_context).await?;
     let container =
         json!({"name": "c", "image": "redis:7", "resources": {"limits": {"cpu": "400m", "memory": "64Mi"}}});
-    run_pod(fault_context, "a", container).await?;
+    run_pod(fault_context, "a", json!({"containers": [container]})).await?;
     a_skew_outlasts_a_restart_and_is_healed(fault_context).await?;
     if fault_context.cluster.enforces_limits() {
         cpu_stress_is_throttled(fault_context).await?;
@@ -33,29 +31,23 @@ async fn all(fault_context: &FaultContext) -> Outcome {
     Ok(())
 }
 
-async fn run_pod(fault_context: &FaultContext, name: &str, container: Value) -> Outcome {
-    let pod = serde_json::from_value(json!({"metadata": {"name": name}, "spec": {"containers": [container]}}))?;
-    let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
-    Ok(pods.create(&PostParams::default(), &pod).await.map(drop)?)
-}
-
 async fn a_program_that_exits_at_the_shifted_time_proves_the_skew(fault_context: &FaultContext) -> Outcome {
     let command = ["perl", "-e", "select undef, undef, undef, 0.01 while time > $^T - 60"];
-    run_pod(fault_context, "b", json!({"name": "c", "image": "redis:7", "command": command})).await?;
-    let skew = ShiftClock::new(ContainerId::new("default", "b", "c"), -3_600_000);
+    run_pod(fault_context, "b", json!({"containers": [{"name": "c", "image": "redis:7", "command": command}]})).await?;
+    let skew = ShiftClock::new(container_of("b"), -3_600_000);
     let skewed = proven(fault_context, skew).await?;
     healed(skewed).await
 }
 
 /// Needs Redis in the pod `a`.
 pub async fn a_skew_outlasts_a_restart_and_is_healed(fault_context: &FaultContext) -> Outcome {
-    let skew = ShiftClock::new(ContainerId::new("default", "a", "c"), -3_600_000);
+    let skew = ShiftClock::new(container_of("a"), -3_600_000);
     let skewed = proven(fault_context, skew).await?;
     redis_is_behind_by(fault_context, 3600).await?;
-    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "a", "c"))).await?;
+    let crashed = proven(fault_context, CrashContainer::new(container_of("a"))).await?;
     healed(crashed).await?;
     redis_is_behind_by(fault_context, 3600).await?;
-    skewed.heal().await.map_err(text)?;
+    skewed.heal().await?;
     let healed = skewed.prove_healing().await;
     check(matches!(&healed, Proof::Shown(how) if how.is::<TimeRead>()), format!("{healed:?}"))?;
     redis_is_behind_by(fault_context, 0).await
@@ -73,14 +65,14 @@ async fn redis_is_behind_by(fault_context: &FaultContext, seconds: i64) -> Outco
 }
 
 fn stressor(stress: Stress) -> StressContainer {
-    StressContainer::new(ContainerId::new("default", "a", "c"), stress)
+    StressContainer::new(container_of("a"), stress)
 }
 
 async fn cpu_stress_is_throttled(fault_context: &FaultContext) -> Outcome {
     let stress = Stress::Cpu { workers: 2 };
     let begun = Instant::now();
     let stressed = proven(fault_context, stressor(stress)).await?;
-    let containers = fault_context.cluster.containers().map_err(text)?;
+    let containers = fault_context.cluster.containers()?;
     let look = async || match containers.stress(StressRequest { container: REDIS, stress, is_on: true }).await {
         Ok(StressState::Charged { cpu_ms: 1000.., .. }) => Ok(()),
         other => Err(format!("{other:?}")),
@@ -104,7 +96,7 @@ async fn only_memory_beyond_the_limit_is_an_oom_kill(fault_context: &FaultContex
         let is_shown = ["state", "lastState"].iter().any(|state| status[state]["terminated"]["reason"] == "OOMKilled");
         is_shown.then_some(()).ok_or_else(|| status.to_string())
     };
-    fault_context.view.until("the OOM kill", DEADLINE, &Quiet, is_oom_killed).await.map_err(text)
+    Ok(fault_context.view.until("the OOM kill", DEADLINE, &Quiet, is_oom_killed).await?)
 }
 
 pub fn tests() -> Vec<live_test::Test> {

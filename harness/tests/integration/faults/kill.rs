@@ -1,8 +1,8 @@
 //! Pods that are killed.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, proven, text};
+use super::support::{DEADLINE, Outcome, await_ready, check, cluster_test, proven};
+use gauntlet_cluster::own_pods;
 use gauntlet_cluster::progress::Quiet;
-use gauntlet_cluster::{own_pods, ready};
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::kill::KillPods;
 use gauntlet_faults::pods::PodId;
@@ -14,12 +14,8 @@ const NAME: &str = "stubborn";
 
 async fn without_grace(fault_context: &FaultContext) -> Outcome {
     let access = fault_context.cluster.access();
-    own_pods::create(access, "test", objects(), own_pods::Namespaces::OfRun, DEADLINE, &Quiet).await.map_err(text)?;
-    let started = fault_context.view.until("the pod", DEADLINE, &Quiet, |snapshot| {
-        let mut pods = snapshot.pods.iter().filter(|pod| pod.metadata.name.as_deref() == Some(NAME));
-        if pods.any(|pod| ready::is_ready(pod)) { Ok(()) } else { Err("it is not ready".to_owned()) }
-    });
-    started.await.map_err(text)?;
+    own_pods::create(access, "test", objects(), own_pods::Namespaces::OfRun, DEADLINE, &Quiet).await?;
+    await_ready(fault_context, NAME, 1).await?;
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), NAME);
     let kill = KillPods::new(vec![PodId::from_pod(&pods.get(NAME).await?)]);
     drop(proven(fault_context, kill).await?);

@@ -1,13 +1,13 @@
 //! Node outages (stop, freeze, disconnect) and API server outages.
 
 use super::support::{
-    Outcome, check, cluster_test, healed, inject, outage_of, proven, reaches, reaches_again, run_pods, text,
+    Outcome, check, cluster_test, heal_from_journal, healed, inject, outage_of, proven, reaches, reaches_again,
+    run_pods,
 };
 use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::api_outage::StopApi;
-use gauntlet_faults::kinds::node_outage::{NodeOutage, Outage};
-use gauntlet_faults::open_faults::heal_all;
+use gauntlet_faults::kinds::node_outage::Outage;
 use gauntlet_faults::paths::NoAnswerBefore;
 use gauntlet_recording::Proof;
 use live_test::Failed;
@@ -15,11 +15,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 const PODS: [(&str, &str); 2] = [("a", "node-1"), ("client", "node-2")];
-
-async fn check_node_outage(fault_context: &FaultContext, outage: Outage) -> Outcome {
-    run_pods(fault_context, &PODS).await?;
-    an_outage_is_proven_and_healed(fault_context, outage).await
-}
 
 async fn check_frozen_node(fault_context: &FaultContext) -> Outcome {
     run_pods(fault_context, &PODS).await?;
@@ -49,19 +44,19 @@ async fn pods_answer_without_the_api_server(fault_context: &FaultContext) -> Out
 /// A connection from a pod to the Service `kubernetes`.
 async fn dial_api(fault_context: &FaultContext) -> Result<DialOutcome, Failed> {
     let to = SocketAddr::from(([10, 96, 0, 1], 443));
-    let traffic = fault_context.cluster.traffic().map_err(text)?;
-    traffic.dial("default", "client", to, Duration::from_secs(2)).await.map_err(text)
+    let traffic = fault_context.cluster.traffic()?;
+    Ok(traffic.dial("default", "client", to, Duration::from_secs(2)).await?)
 }
 
 async fn another_process_brings_the_api_server_back(fault_context: &FaultContext) -> Outcome {
     drop(inject(fault_context, StopApi::new(vec![])).await?);
-    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
-    check(errors.is_empty(), format!("{errors:?}"))?;
-    fault_context.cluster.access().version().await.map(drop).map_err(text)
+    heal_from_journal(fault_context).await?;
+    Ok(fault_context.cluster.access().version().await.map(drop)?)
 }
 
 async fn an_outage_is_proven_and_healed(fault_context: &FaultContext, outage: Outage) -> Outcome {
-    let outage = proven(fault_context, NodeOutage::new(vec!["node-1".to_owned()], outage)).await?;
+    run_pods(fault_context, &PODS).await?;
+    let outage = proven(fault_context, outage_of("node-1", outage)).await?;
     check(!reaches(fault_context, "client", "a").await?, "a pod of a node out of service answers")?;
     healed(outage).await?;
     reaches_again(fault_context, "client", "a").await
@@ -74,15 +69,14 @@ async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultCo
     let effect = second.prove_effect().await;
     let vacuous = matches!(&effect, Proof::Missing(why) if why.is::<NoAnswerBefore>());
     check(vacuous, format!("a vacuous outage has a proof: {effect:?}"))?;
-    second.heal().await.map_err(text)?;
+    second.heal().await?;
     healed(first).await
 }
 
 async fn another_process_heals_a_frozen_node(fault_context: &FaultContext) -> Outcome {
     drop(inject(fault_context, outage_of("node-1", Outage::Freeze)).await?);
     check(!reaches(fault_context, "client", "a").await?, "a pod of a frozen node answers")?;
-    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
-    check(errors.is_empty(), format!("{errors:?}"))?;
+    heal_from_journal(fault_context).await?;
     check(reaches(fault_context, "client", "a").await?, "the pod does not answer again")
 }
 
@@ -96,10 +90,10 @@ pub fn tests() -> Vec<live_test::Test> {
         )
         .slow(),
         cluster_test(module_path!(), "stopped_nodes_are_healed_with_proof", async |context| {
-            check_node_outage(context, Outage::Stop).await
+            an_outage_is_proven_and_healed(context, Outage::Stop).await
         }),
         cluster_test(module_path!(), "disconnected_nodes_are_healed_with_proof", async |context| {
-            check_node_outage(context, Outage::Disconnect).await
+            an_outage_is_proven_and_healed(context, Outage::Disconnect).await
         })
         .slow(),
         cluster_test(module_path!(), "api_servers_are_stopped_and_healed_with_proof", check_api_server_outage).slow(),

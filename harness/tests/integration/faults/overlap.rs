@@ -1,11 +1,11 @@
 //! Tests process pauses and container crashes, also while another fault kills their pod or stops their node.
 
-use super::support::{Outcome, check, cluster_test, healed, inject, proven, run_pods, shown, text};
+use super::support::{Outcome, check, cluster_test, container_of, healed, inject, proven, run_pods, shown};
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::crash::CrashContainer;
 use gauntlet_faults::kinds::kill::{KillPods, KilledAndGone};
 use gauntlet_faults::kinds::pause::PauseProcess;
-use gauntlet_faults::pods::{ContainerId, PodId};
+use gauntlet_faults::pods::PodId;
 use gauntlet_recording::Proof;
 
 async fn all(fault_context: &FaultContext) -> Outcome {
@@ -17,7 +17,7 @@ async fn all(fault_context: &FaultContext) -> Outcome {
 }
 
 fn pause(process: Option<&str>) -> PauseProcess {
-    PauseProcess::new(ContainerId::new("default", "b", "c"), process.map(str::to_owned))
+    PauseProcess::new(container_of("b"), process.map(str::to_owned))
 }
 
 pub async fn a_pause_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
@@ -28,7 +28,7 @@ pub async fn a_pause_is_proven_and_healed(fault_context: &FaultContext) -> Outco
 /// The pods `b` and `client` are gone afterwards.
 pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> Outcome {
     let paused = proven(fault_context, pause(None)).await?;
-    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "client", "c"))).await?;
+    let crashed = proven(fault_context, CrashContainer::new(container_of("client"))).await?;
     let snapshot = fault_context.view.snapshot();
     let pods = ["b", "client"].into_iter().filter_map(|name| snapshot.pod("default", name));
     let kill = KillPods::new(pods.map(|pod| PodId::from_pod(pod)).collect());
@@ -41,11 +41,11 @@ pub async fn faults_of_a_killed_pod_are_healed(fault_context: &FaultContext) -> 
 }
 
 async fn a_crashed_container_is_released_while_its_node_is_off(fault_context: &FaultContext, node: &str) -> Outcome {
-    let nodes = fault_context.cluster.node_lifecycle().map_err(text)?;
-    let crashed = proven(fault_context, CrashContainer::new(ContainerId::new("default", "a", "c"))).await?;
-    nodes.stop(node).await.map_err(text)?;
-    crashed.heal().await.map_err(text)?;
-    nodes.bring_back(node).await.map_err(text)?;
+    let nodes = fault_context.cluster.node_lifecycle()?;
+    let crashed = proven(fault_context, CrashContainer::new(container_of("a"))).await?;
+    nodes.stop(node).await?;
+    crashed.heal().await?;
+    nodes.bring_back(node).await?;
     shown(&crashed.prove_healing().await)
 }
 

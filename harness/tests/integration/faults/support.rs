@@ -5,9 +5,11 @@ use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Cluster, Provider};
+use gauntlet_cluster::{Cluster, Provider, ready};
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::node_outage::{NodeOutage, Outage};
+use gauntlet_faults::open_faults::heal_all;
+use gauntlet_faults::pods::ContainerId;
 use gauntlet_faults::{Disturbance, Injected, Journal};
 use gauntlet_provider_embedded::Embedded;
 use gauntlet_recording::Proof;
@@ -15,7 +17,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::PostParams;
 use live_test::{Failed, Test};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,42 +45,52 @@ async fn on_a_cluster(name: &str, test: impl AsyncFnOnce(&FaultContext) -> Outco
     let provider =
         Embedded { state_dir: directory.path().join("state"), host_access: true, ideal: true, ..Embedded::default() };
     let id = name.split('_').next().unwrap_or(name);
-    let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await.map_err(text)?.into();
+    let cluster: Arc<dyn Cluster> = provider.launch(ClusterSpec::bare(id, 2)).await?.into();
     let fault_context = FaultContext {
         cluster: cluster.clone(),
         view: Arc::new(View::watch(cluster.access())),
-        journal: Arc::new(Journal::open(&directory.path().join("journal.jsonl")).map_err(text)?),
+        journal: Arc::new(Journal::open(&directory.path().join("journal.jsonl"))?),
         progress: Arc::new(Quiet),
     };
     let outcome = test(&fault_context).await;
     drop(fault_context);
-    cluster.shutdown().await.map_err(text)?;
+    cluster.shutdown().await?;
     outcome
+}
+
+/// Creates a pod with this spec in the namespace `default`.
+pub async fn run_pod(fault_context: &FaultContext, name: &str, spec: Value) -> Outcome {
+    let pod = serde_json::from_value(json!({"metadata": {"name": name}, "spec": spec}))?;
+    let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
+    Ok(pods.create(&PostParams::default(), &pod).await.map(drop)?)
 }
 
 /// Runs Redis pods on the named nodes; "" means any node.
 pub async fn run_pods(fault_context: &FaultContext, placed: &[(&str, &str)]) -> Outcome {
-    let pods: Api<Pod> = Api::namespaced(fault_context.cluster.access().client.clone(), "default");
     for (name, node) in placed {
-        let container = json!({"name": "c", "image": "redis:7", "ports": [{"containerPort": 6379}],
-            "readinessProbe": {"tcpSocket": {"port": 6379}, "periodSeconds": 1}});
-        let mut pod =
-            json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {"containers": [container]}});
+        let mut spec = json!({"containers": [{"name": "c", "image": "redis:7", "ports": [{"containerPort": 6379}],
+            "readinessProbe": {"tcpSocket": {"port": 6379}, "periodSeconds": 1}}]});
         if !node.is_empty() {
-            pod["spec"]["nodeName"] = (*node).into();
+            spec["nodeName"] = (*node).into();
         }
-        pods.create(&PostParams::default(), &serde_json::from_value(pod)?).await?;
+        run_pod(fault_context, name, spec).await?;
     }
-    let ready = |pod: &Arc<Pod>| {
-        let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-        conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
-    };
-    let all = fault_context.view.until("the pods", DEADLINE, fault_context.progress.as_ref(), |snapshot| {
-        let test_pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some("default"));
-        let count = test_pods.filter(|pod| ready(pod)).count();
-        if count == placed.len() { Ok(()) } else { Err(format!("{count} are ready")) }
+    await_ready(fault_context, "default", placed.len()).await
+}
+
+/// Waits until this many pods of a namespace are ready.
+pub async fn await_ready(fault_context: &FaultContext, namespace: &str, expected: usize) -> Outcome {
+    let all = fault_context.view.until("the pods", DEADLINE, &Quiet, |snapshot| {
+        let pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some(namespace));
+        let count = pods.filter(|pod| ready::is_ready(pod)).count();
+        if count == expected { Ok(()) } else { Err(format!("{count} are ready")) }
     });
-    all.await.map_err(text)
+    Ok(all.await?)
+}
+
+/// The container of a test pod in the namespace `default`.
+pub fn container_of(pod: &str) -> ContainerId {
+    ContainerId::new("default", pod, "c")
 }
 
 /// Whether a pod reaches another's port.
@@ -87,13 +99,7 @@ pub async fn reaches(fault_context: &FaultContext, from: &str, to: &str) -> Resu
     let target = pods.iter().find(|pod| pod.metadata.name.as_deref() == Some(to));
     let address = target.and_then(|pod| pod.status.as_ref()?.pod_ip.clone()).ok_or("the pod has no address")?;
     let to = std::net::SocketAddr::new(address.parse()?, 6379);
-    let dialled = fault_context
-        .cluster
-        .traffic()
-        .map_err(text)?
-        .dial("default", from, to, Duration::from_secs(2))
-        .await
-        .map_err(text)?;
+    let dialled = fault_context.cluster.traffic()?.dial("default", from, to, Duration::from_secs(2)).await?;
     Ok(dialled == DialOutcome::Open)
 }
 
@@ -119,12 +125,8 @@ pub fn check(holds: bool, otherwise: impl Into<String>) -> Outcome {
     if holds { Ok(()) } else { Err(otherwise.into().into()) }
 }
 
-pub fn text(error: gauntlet_findings::Error) -> Failed {
-    error.to_string().into()
-}
-
 pub async fn inject(ctx: &FaultContext, disturbance: impl Disturbance + 'static) -> Result<Injected, Failed> {
-    Ok(Injected::new(ctx, Arc::new(disturbance)).await.map_err(text)?)
+    Ok(Injected::new(ctx, Arc::new(disturbance)).await?)
 }
 
 /// Injects a disturbance that must take effect.
@@ -136,8 +138,14 @@ pub async fn proven(ctx: &FaultContext, disturbance: impl Disturbance + 'static)
 
 /// Heals a disturbance, which must then be proven to be gone.
 pub async fn healed(injected: Injected) -> Outcome {
-    injected.heal().await.map_err(text)?;
+    injected.heal().await?;
     shown(&injected.prove_healing().await)
+}
+
+/// Heals every fault that the journal has as open, as another process would.
+pub async fn heal_from_journal(fault_context: &FaultContext) -> Outcome {
+    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
+    check(errors.is_empty(), format!("{errors:?}"))
 }
 
 pub fn outage_of(node: &str, outage: Outage) -> NodeOutage {

@@ -1,12 +1,11 @@
 //! Damaged files on PVCs.
 
-use super::support::{DEADLINE, Outcome, check, cluster_test, proven, text};
+use super::support::{DEADLINE, Outcome, await_ready, check, cluster_test, heal_from_journal, proven};
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::pvcs::{MOUNT, Pvc};
-use gauntlet_cluster::{Access, agent_pod, ready};
+use gauntlet_cluster::{Access, agent_pod};
 use gauntlet_faults::disturbance::FaultContext;
-use gauntlet_faults::open_faults::heal_all;
 use gauntlet_faults::procedures::truncate::TruncateFile;
 use gauntlet_recording::dataset::damage::Damage;
 use k8s_openapi::api::core::v1::Node;
@@ -20,12 +19,8 @@ const NAMESPACE: &str = "backups";
 /// work, although the pod that repairs the file is scheduled on the other node.
 async fn abandoned(fault_context: &FaultContext) -> Outcome {
     let access = fault_context.cluster.access();
-    own_pods::create(access, RUN, objects(), Namespaces::OfRun, DEADLINE, &Quiet).await.map_err(text)?;
-    let written = fault_context.view.until("the file", DEADLINE, &Quiet, |snapshot| {
-        let mut pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some(NAMESPACE));
-        if pods.any(|pod| ready::is_ready(pod)) { Ok(()) } else { Err("its pod is not ready".to_owned()) }
-    });
-    written.await.map_err(text)?;
+    own_pods::create(access, RUN, objects(), Namespaces::OfRun, DEADLINE, &Quiet).await?;
+    await_ready(fault_context, NAMESPACE, 1).await?;
     let pvc = Pvc {
         namespace: NAMESPACE.into(),
         pvc: "data".into(),
@@ -34,13 +29,12 @@ async fn abandoned(fault_context: &FaultContext) -> Outcome {
         security: agent_pod::security(),
         node: None,
     };
-    let digest = async || pvc.run_dataset_command(access, &["digest", MOUNT, "dump"]).await.map_err(text);
+    let digest = async || pvc.run_dataset_command(access, &["digest", MOUNT, "dump"]).await;
     schedule_on(access, "node-1", "node-2").await?;
     let before = digest().await?;
     drop(proven(fault_context, TruncateFile::damaged(pvc.clone(), "dump", Damage::Half)).await?);
     schedule_on(access, "node-2", "node-1").await?;
-    let errors = heal_all(&fault_context.journal, fault_context.cluster.as_ref()).await;
-    check(errors.is_empty(), format!("{errors:?}"))?;
+    heal_from_journal(fault_context).await?;
     check(digest().await? == before, "the file is still damaged")
 }
 
