@@ -1,21 +1,16 @@
 //! Tests the GitHub action. Its shell steps run against a fake `gauntlet`, and download releases from a local server.
 
-use crate::support::{Ended, Place, assert_says, finish, root};
+use crate::support::http::Server;
+use crate::support::{Ended, Place, assert_says, finish, root, text_of};
 use gauntlet_manifests::yaml;
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::Command;
 
 const ACTION: &str = ".github/actions/run/action.yml";
 
-fn text(file: &str) -> String {
-    std::fs::read_to_string(root().join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
-}
-
-fn parsed(file: &str) -> Value {
-    yaml::parse(file, &text(file)).unwrap_or_else(|problem| panic!("{problem}"))
+pub fn parsed(file: &str) -> Value {
+    yaml::parse(file, &text_of(file)).unwrap_or_else(|problem| panic!("{problem}"))
 }
 
 /// A directory in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
@@ -152,20 +147,11 @@ fn the_outputs_of_the_action_describe_the_run() {
 
 /// Serves the files below a directory on loopback, and returns the server's URL.
 fn serve(directory: PathBuf) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for mut client in listener.incoming().flatten() {
-            let lines = BufReader::new(&client).lines().map_while(Result::ok);
-            let head: String = lines.take_while(|line| !line.is_empty()).collect();
-            let path = head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/');
-            let (status, body) =
-                std::fs::read(directory.join(path)).map_or(("404 Not Found", vec![]), |body| ("200 OK", body));
-            let head = format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
-            let _ = client.write_all(&[head.into_bytes(), body].concat());
-        }
-    });
-    url
+    let answer = move |path: &str, _: &str| match std::fs::read(directory.join(path.trim_start_matches('/'))) {
+        Ok(body) => ("200 OK".to_owned(), body),
+        Err(_) => ("404 Not Found".to_owned(), vec![]),
+    };
+    Server::start(answer).url
 }
 
 /// A script that packs the fake `gauntlet` into release archives, with the file names that `packaging/release` uses.

@@ -1,11 +1,9 @@
 //! Tests what a repository can make kustomize and Helm fetch, using a server on loopback.
 
 use super::{Checkout, output_of, pod};
+use crate::support::http::Server;
 use crate::support::releases;
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 
 const LINT: &str = "lint . --rules-only --no-install";
 const DOWNLOADS: &str = "GAUNTLET_DOWNLOADS";
@@ -15,34 +13,7 @@ const CREDENTIALS: &str = "Basic bWU6c2VjcmV0";
 
 /// Serves `pod.yaml` and the chart `db`. Below `/private` it asks for [`CREDENTIALS`], and below `/moved-to/PORT`
 /// it redirects to that port.
-struct Server {
-    url: String,
-    connections: Arc<AtomicUsize>,
-}
-
-impl Server {
-    fn start() -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let connections = Arc::new(AtomicUsize::new(0));
-        let counted = connections.clone();
-        std::thread::spawn(move || {
-            for mut stream in listener.incoming().flatten() {
-                counted.fetch_add(1, Ordering::SeqCst);
-                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-                let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-                let (status, body) = answer(&head.join("\n"));
-                let head = format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n", body.len());
-                stream.write_all(&[head.into_bytes(), body].concat()).unwrap();
-            }
-        });
-        Self { url, connections }
-    }
-}
-
-/// The status, which may be followed by headers, and the body.
-fn answer(head: &str) -> (String, Vec<u8>) {
-    let path = head.split(' ').nth(1).unwrap_or_default();
+fn answer(path: &str, head: &str) -> (String, Vec<u8>) {
     if let Some(target) = path.strip_prefix("/moved-to/") {
         return (format!("302 Found\r\nlocation: http://127.0.0.1:{target}"), vec![]);
     }
@@ -79,7 +50,7 @@ fn chart_that_needs(repository: &str) -> String {
 fn a_renderer_reaches_loopback_only_with_downloads_and_the_users_word() {
     releases::kubectl();
     releases::helm();
-    let Server { url, connections } = Server::start();
+    let Server { url, connections } = Server::start(answer);
     for (file, text) in [
         ("kustomization.yaml", format!("resources: ['{url}/pod.yaml']")),
         ("kustomization.yaml", format!("helmCharts: [{{name: db, version: 1.0.0, repo: '{url}'}}]")),
@@ -102,8 +73,8 @@ fn a_renderer_reaches_loopback_only_with_downloads_and_the_users_word() {
 fn no_spelling_or_redirect_leads_to_a_server_that_is_not_allowed() {
     releases::kubectl();
     releases::helm();
-    let allowed = Server::start().url;
-    let Server { url, connections } = Server::start();
+    let allowed = Server::start(answer).url;
+    let Server { url, connections } = Server::start(answer);
     let port = url.rsplit(':').next().unwrap();
     let redirected = format!("{allowed}/moved-to/{port}");
     for url in [format!("http://localhost:{port}"), format!("http://[::ffff:127.0.0.1]:{port}"), redirected] {
@@ -126,7 +97,7 @@ fn no_spelling_or_redirect_leads_to_a_server_that_is_not_allowed() {
 
 fn a_proxy_fetches_public_names_but_no_private_address() {
     releases::kubectl();
-    let Server { url, connections } = Server::start();
+    let Server { url, connections } = Server::start(answer);
     let lint = |host: &str| {
         let checkout = Checkout::new(&[("kustomization.yaml", &format!("resources: ['http://{host}/pod.yaml']"))]);
         output_of(checkout.command(LINT).env_remove(DOWNLOADS).env("HTTP_PROXY", &url).env("http_proxy", &url))
@@ -152,7 +123,7 @@ fn an_error_of_a_template_is_not_blamed_on_an_address_that_helm_has_tried() {
 
 fn a_private_chart_is_fetched_with_credentials_that_no_renderer_can_read() {
     releases::helm();
-    let url = format!("{}/private", Server::start().url);
+    let url = format!("{}/private", Server::start(answer).url);
     let checkout = Checkout::new(&[
         ("web/Chart.yaml", &chart_that_needs(&url)),
         ("thief/Chart.yaml", "{apiVersion: v2, name: thief, version: 1.0.0}"),

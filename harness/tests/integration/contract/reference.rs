@@ -4,7 +4,7 @@
 //! Examples are taken from `example.yaml`, `example-test.yaml` and the bundled contracts.
 
 use super::schema::{bundled, schema, test_schema};
-use crate::support::{assert_published, root};
+use crate::support::{assert_published, root, text_of};
 use gauntlet_manifests::yaml;
 use gauntlet_model::proposal::flow;
 use gauntlet_scenarios::experiments::schedule;
@@ -233,10 +233,6 @@ fn block(value: &Value) -> String {
     };
     let items = value.as_array().into_iter().flatten().map(item);
     items.chain(value.as_object().into_iter().flatten().map(field)).collect::<Vec<String>>().join("\n")
-}
-
-fn text_of(path: &str) -> String {
-    std::fs::read_to_string(root().join(path)).unwrap()
 }
 
 /// Asserts that `text` is a valid contract, and returns it as untyped JSON.

@@ -3,7 +3,7 @@
 //!
 //! A line of the list is a finding with its values, a check, a kind of input, or a member of a serialised type.
 
-use crate::support::in_harness;
+use crate::support::{files_below, in_harness};
 use gauntlet_recording::event::SCHEMA;
 use regex::Regex;
 use std::collections::BTreeSet;
@@ -35,15 +35,10 @@ impl Source {
     }
 }
 
-fn sources(directory: &Path, crate_name: &str, found: &mut Vec<Source>) {
-    for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
-        let name = entry.file_name().to_string_lossy().into_owned();
-        if entry.path().is_dir() {
-            sources(&entry.path(), crate_name, found);
-        } else if name.ends_with(".rs") && !name.ends_with("tests.rs") {
-            found.push(Source::new(crate_name, &std::fs::read_to_string(entry.path()).unwrap()));
-        }
-    }
+fn sources(directory: &Path, crate_name: &str) -> Vec<Source> {
+    let mut files = files_below(directory, "rs", &[]);
+    files.retain(|file| !file.to_string_lossy().ends_with("tests.rs"));
+    files.iter().map(|file| Source::new(crate_name, &std::fs::read_to_string(file).unwrap())).collect()
 }
 
 /// A struct or an enum that derives `Serialize`.
@@ -181,10 +176,9 @@ fn incompatible(old: &BTreeSet<String>, new: &BTreeSet<String>) -> Vec<String> {
 }
 
 fn the_format_does_not_change_without_a_new_schema() {
-    let mut all = Vec::new();
-    sources(&in_harness("src"), "gauntlet", &mut all);
+    let mut all = sources(&in_harness("src"), "gauntlet");
     for entry in std::fs::read_dir(in_harness("")).unwrap().flatten() {
-        sources(&entry.path().join("src"), &entry.file_name().to_string_lossy(), &mut all);
+        all.extend(sources(&entry.path().join("src"), &entry.file_name().to_string_lossy()));
     }
     let now = names(&all);
     let file = in_harness(&format!("tests/saved-runs/names-{SCHEMA}.txt"));

@@ -2,6 +2,7 @@
 
 pub mod elsewhere;
 pub mod host;
+pub mod http;
 pub mod machine;
 pub mod releases;
 
@@ -223,24 +224,30 @@ pub fn root() -> PathBuf {
     in_harness("..")
 }
 
-/// The Markdown files below a directory, except those in `target` and those of the bundled systems.
-pub fn markdown_files(directory: &Path) -> Vec<PathBuf> {
+/// The text of a file, by its path from the root of the repository.
+pub fn text_of(file: &str) -> String {
+    std::fs::read_to_string(root().join(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
+}
+
+/// The sorted files with this extension below a directory, except those in directories that end as one of `left_out`.
+pub fn files_below(directory: &Path, extension: &str, left_out: &[&str]) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut directories = vec![directory.to_owned()];
-    while let Some(directory) = directories.pop() {
-        // Skip unreadable directories: only the owner of a run's directory may read it.
-        for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {
-            let path = entry.path();
-            let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));
-            if path.is_dir() && !is_left_out {
-                directories.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "md") {
-                files.push(path);
-            }
+    // Skip unreadable directories: only the owner of a run's directory may read it.
+    for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if path.is_dir() && !left_out.iter().any(|end| path.ends_with(end)) {
+            files.extend(files_below(&path, extension, left_out));
+        } else if path.extension().is_some_and(|found| found == extension) {
+            files.push(path);
         }
     }
     files.sort();
     files
+}
+
+/// The Markdown files below a directory, except those in `target` and those of the bundled systems.
+pub fn markdown_files(directory: &Path) -> Vec<PathBuf> {
+    files_below(directory, "md", &[".git", "target", "scenarios/systems"])
 }
 
 /// Asserts that a generated file has this text. With `GAUNTLET_BLESS` it writes the file first.

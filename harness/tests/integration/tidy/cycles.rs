@@ -31,7 +31,7 @@ impl Crate {
     }
 
     fn read(directory: &Path) -> Self {
-        Self::from_files(rust_files(directory).into_iter().map(|file| {
+        Self::from_files(rust_files([directory]).into_iter().map(|file| {
             (file.strip_prefix(directory).unwrap().display().to_string(), std::fs::read_to_string(&file).unwrap())
         }))
     }
@@ -190,8 +190,7 @@ fn resolved(module: &[String], written: &[String]) -> ItemPath {
 
 fn no_import_cycles_between_modules() {
     let root = root();
-    let mut files: Vec<_> =
-        ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root.join(directory))).collect();
+    let mut files = rust_files(["harness", "scenarios"]);
     files.retain(|file| file.ends_with("src/lib.rs") || file.ends_with("src/main.rs"));
     assert!(files.len() > 15, "the crates were not found");
     let mut cycles = Vec::new();

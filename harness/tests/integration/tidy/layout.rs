@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::{root, rust_files};
+use super::rust_files;
 
 /// `max_width` in `rustfmt.toml`.
 const WIDTH: usize = 120;
@@ -126,13 +126,9 @@ fn lines_with_it(code: &str) -> Vec<usize> {
 /// The places in all Rust sources that break a rule, as `file:line`.
 fn violations(rule: fn(&str) -> Vec<usize>) -> Vec<String> {
     let mut found = Vec::new();
-    for directory in ["docs", "harness", "scenarios"] {
-        let files = rust_files(&root().join(directory));
-        assert!(!files.is_empty(), "no sources were found in {directory}");
-        for file in files {
-            let code = std::fs::read_to_string(&file).unwrap();
-            found.extend(rule(&code).iter().map(|line| format!("{}:{line}", file.display())));
-        }
+    for file in rust_files(["docs", "harness", "scenarios"]) {
+        let code = std::fs::read_to_string(&file).unwrap();
+        found.extend(rule(&code).iter().map(|line| format!("{}:{line}", file.display())));
     }
     found
 }

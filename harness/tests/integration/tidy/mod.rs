@@ -12,7 +12,7 @@ mod scenario_pages;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::support::root;
+use crate::support::{files_below, root, text_of};
 
 /// The crates that have only data and pure functions.
 const PURE_CRATES: [&str; 8] = [
@@ -42,10 +42,8 @@ const LAYERS: [&str; 12] = [
     "scenarios",
 ];
 
-/// The sources of the scenarios, and of the stores that only they use.
-fn scenario_files() -> Vec<PathBuf> {
-    ["harness/stores/src", "harness/scenarios/src"].iter().flat_map(|path| rust_files(&root().join(path))).collect()
-}
+/// The directories with the sources of the scenarios, and of the stores that only they use.
+const SCENARIO_SOURCES: [&str; 2] = ["harness/stores/src", "harness/scenarios/src"];
 
 /// Names of our own crates that a manifest, or a part of it, depends on.
 fn own_dependencies(manifest: &str) -> Vec<String> {
@@ -58,8 +56,7 @@ fn own_dependencies(manifest: &str) -> Vec<String> {
 }
 
 fn manifest(crate_directory: &str) -> String {
-    let path = root().join(crate_directory).join("Cargo.toml");
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    text_of(&format!("{crate_directory}/Cargo.toml"))
 }
 
 fn crates_depend_only_on_what_the_architecture_allows() {
@@ -174,9 +171,7 @@ fn code_of(file: &Path) -> String {
 }
 
 fn scenarios_name_no_provider() {
-    let files = scenario_files();
-    assert!(!files.is_empty());
-    for file in files {
+    for file in rust_files(SCENARIO_SOURCES) {
         let code = code_of(&file);
         for name in ["kubeconfig", "provider::"] {
             assert!(!code.contains(name), "{} says `{name}`", file.display());
@@ -188,7 +183,7 @@ fn harness_and_scenarios_name_no_system() {
     // The other bundled systems are not listed, because their names are ordinary words, such as `catalog`.
     const SYSTEMS: [&str; 5] = ["cordum", "gorax", "kosmos", "nexus", "volundr"];
     let root = root();
-    let files = rust_files(&root.join("harness"));
+    let files = rust_files(["harness"]);
     assert!(files.len() > 50, "the sources were not found");
     for file in files {
         let path = file.strip_prefix(&root).unwrap().display().to_string();
@@ -210,9 +205,8 @@ fn only_the_modules_that_escape_control_characters_print() {
         "harness/cluster/providers/kubeconfig",
     ];
     let directories = crates.into_iter().chain(PURE_CRATES).chain(providers).chain(["harness/machine"]);
-    for file in
-        directories.flat_map(|directory| rust_files(&root().join(directory).join("src"))).chain(scenario_files())
-    {
+    let sources = directories.map(|directory| format!("{directory}/src")).chain(SCENARIO_SOURCES.map(str::to_owned));
+    for file in rust_files(sources) {
         let prints = ["print!(", "println!("].iter().any(|call| code_of(&file).contains(call));
         let is_allowed = PRINTING.iter().any(|allowed| file.ends_with(allowed));
         assert!(!prints || is_allowed, "{} prints: use `console::print_line` or `notice::notice`", file.display());
@@ -222,8 +216,7 @@ fn only_the_modules_that_escape_control_characters_print() {
 /// The functions that inject and heal faults must be public for the engine and the interpreter of experiments. So only
 /// this test keeps scenarios from calling them.
 fn scenarios_leave_injecting_and_healing_to_the_engine() {
-    let files = scenario_files();
-    assert!(!files.is_empty());
+    let files = rust_files(SCENARIO_SOURCES);
     let interpreter =
         ["experiment", "schedule"].map(|directory| root().join("harness/scenarios/src/experiments").join(directory));
     let procedures = ["backups", "network"].map(|directory| root().join("harness/scenarios/src").join(directory));
@@ -243,25 +236,20 @@ fn scenarios_leave_injecting_and_healing_to_the_engine() {
 }
 
 fn every_module_has_a_doc_comment() {
-    let files: Vec<PathBuf> =
-        ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root().join(directory))).collect();
+    let mut files = rust_files(["harness", "scenarios"]);
     assert!(files.len() > 50, "the sources were not found");
-    let silent: Vec<String> = files
-        .iter()
-        .filter(|file| {
-            let text = std::fs::read_to_string(file).unwrap();
-            let first = text.lines().next().unwrap_or_default();
-            // A line that only repeats the crate's name says nothing.
-            !first.starts_with("//! ") || first.split_whitespace().count() < 3
-        })
-        .map(|file| file.display().to_string())
-        .collect();
-    assert!(silent.is_empty(), "no `//!` with a sentence at the top of:\n{}", silent.join("\n"));
+    files.retain(|file| {
+        let text = std::fs::read_to_string(file).unwrap();
+        let first = text.lines().next().unwrap_or_default();
+        // A line that only repeats the crate's name says nothing.
+        !first.starts_with("//! ") || first.split_whitespace().count() < 3
+    });
+    assert!(files.is_empty(), "no `//!` with a sentence at the top of: {files:#?}");
 }
 
 /// The integration tests do not use Rust's test harness, so the compiler silently drops a `#[test]` function there.
 fn programs_that_list_their_tests_have_no_test_attribute() {
-    let mut files = rust_files(&root().join("harness"));
+    let mut files = rust_files(["harness"]);
     files.retain(|file| file.ancestors().any(|directory| directory.ends_with("tests/integration")));
     assert!(!files.is_empty(), "the tests were not found");
     let is_attribute = |line: &str| ["#[test]", "#[tokio::test"].iter().any(|start| line.trim().starts_with(start));
@@ -269,26 +257,20 @@ fn programs_that_list_their_tests_have_no_test_attribute() {
     assert!(files.is_empty(), "these tests never run; list them in their module's `tests()`: {files:#?}");
 }
 
-/// All Rust sources below a directory, except those in `target`.
-fn rust_files(directory: &Path) -> Vec<PathBuf> {
+/// All Rust sources below these directories of the repository, except those in `target`. Each must have some.
+fn rust_files(directories: impl IntoIterator<Item = impl AsRef<Path>>) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut directories = vec![directory.to_owned()];
-    while let Some(directory) = directories.pop() {
-        for entry in std::fs::read_dir(&directory).unwrap().flatten() {
-            let path = entry.path();
-            if path.is_dir() && !path.ends_with("target") {
-                directories.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                files.push(path);
-            }
-        }
+    for directory in directories {
+        let found = files_below(&root().join(&directory), "rs", &["target"]);
+        assert!(!found.is_empty(), "no sources were found in {}", directory.as_ref().display());
+        files.extend(found);
     }
     files
 }
 
 fn every_code_of_a_finding_is_declared_once() {
     let mut codes: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
-    for file in ["harness", "scenarios"].iter().flat_map(|directory| rust_files(&root().join(directory))) {
+    for file in rust_files(["harness", "scenarios"]) {
         let text = std::fs::read_to_string(&file).unwrap();
         for block in text.split("\nfindings! {\n").skip(1).filter_map(|rest| rest.split("\n}\n").next()) {
             let quoted = block.split(" = \"").skip(1).filter_map(|rest| rest.split_once('"'));

@@ -1,15 +1,13 @@
 //! Checks that the nightly workflow covers every bundled system and every overlay.
 
-use super::root;
-use gauntlet_manifests::yaml;
+use crate::workflows::parsed;
 use serde_json::{Value, json};
 
 /// Overlays that copy their deployment guide exactly, including its mistakes, and so are expected to fail.
 const FAILING_OVERLAYS: [&str; 3] = ["gorax/printed", "guestbook/tutorial", "kosmos/printed"];
 
 fn matrix(job: &str, key: &str) -> Vec<Value> {
-    let text = std::fs::read_to_string(root().join(".github/workflows/nightly.yml")).unwrap();
-    let workflow: Value = yaml::parse("nightly.yml", &text).unwrap();
+    let workflow = parsed(".github/workflows/nightly.yml");
     workflow["jobs"][job]["strategy"]["matrix"][key].as_array().expect("a list").clone()
 }
 
