@@ -1,14 +1,11 @@
 //! Tests that the settings of Flux and Argo CD objects reach kustomize and Helm. Each setting ends up in the name of a
 //! missing ConfigMap, which `lint` prints.
 
+use crate::lint::needing;
 use crate::manifests::{WEB, ends};
 use crate::support::Place;
 
 const OWN: &str = "sourceRef: {kind: GitRepository, name: flux-system}";
-
-fn web_that_needs(name: &str) -> String {
-    WEB.replace("image:", &format!("envFrom: [{{configMapRef: {{name: '{name}'}}}}], image:"))
-}
 
 fn object(group: &str, kind: &str, name: &str, spec: &str) -> String {
     format!("---\napiVersion: {group}/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n")
@@ -24,10 +21,10 @@ fn repository(cluster: &str) -> Place {
         ("private/web.yaml", WEB),
         ("shop/cluster/all.yaml", cluster),
         ("shop/web/kustomization.yaml", "{resources: [web.yaml], namePrefix: old-}"),
-        ("shop/web/web.yaml", &web_that_needs("${zone:=none}")),
+        ("shop/web/web.yaml", &needing(&["'${zone:=none}'"])),
         ("shop/zone/zone.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: zone}, data: {zone: eu}}"),
         ("shop/chart/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}"),
-        ("shop/chart/templates/web.yaml", &web_that_needs("{{ .Release.Name }}-{{ .Values.zone }}")),
+        ("shop/chart/templates/web.yaml", &needing(&["'{{ .Release.Name }}-{{ .Values.zone }}'"])),
     ])
 }
 

@@ -6,7 +6,7 @@ use crate::support::Place;
 const SETTINGS: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {a: one}}";
 
 /// A Deployment that needs these ConfigMaps.
-fn needing(names: &[&str]) -> String {
+pub fn needing(names: &[&str]) -> String {
     let sources: Vec<String> = names.iter().map(|name| format!("{{configMapRef: {{name: {name}}}}}")).collect();
     WEB.replace("image:", &format!("envFrom: [{}], image:", sources.join(", ")))
 }

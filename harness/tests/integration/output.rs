@@ -9,7 +9,7 @@ const FAILING_RUN: &str =
 
 /// Runs a command with `-o json`, asserts its exit code, and parses all of its standard output as one document.
 #[track_caller]
-fn document(place: &Place, command: &str, code: i32) -> Value {
+pub fn document(place: &Place, command: &str, code: i32) -> Value {
     let ended = place.gauntlet(&Vec::from_iter(command.split(' ').chain(["-o", "json"])));
     assert_eq!(ended.code, code, "{command}: {}{}", ended.stdout, ended.stderr);
     serde_json::from_str(&ended.stdout).unwrap_or_else(|error| panic!("{command}: {error}: {}", ended.stdout))

@@ -1,11 +1,13 @@
 //! Tests of contract validation: accepted input and error messages.
 
+use gauntlet_scenarios::registry;
+
 const CORDUM: &str = include_str!("../../../../scenarios/systems/cordum/system.yaml");
 
-/// The validation errors for Cordum's contract with `from` replaced by `to`.
-fn mistakes(from: &str, to: &str) -> String {
-    assert!(CORDUM.contains(from), "the contract no longer contains {from:?}");
-    match gauntlet_scenarios::registry::parse("system.yaml", &CORDUM.replacen(from, to, 1)) {
+/// The validation errors for a contract with `from` replaced by `to`.
+fn mistakes_in(contract: &str, from: &str, to: &str) -> String {
+    assert!(contract.contains(from), "the contract no longer contains {from:?}");
+    match registry::parse("system.yaml", &contract.replacen(from, to, 1)) {
         Ok(_) => panic!("{to:?} was accepted"),
         Err(problems) => problems.to_string(),
     }
@@ -16,26 +18,20 @@ fn line_of(text: &str) -> usize {
     CORDUM.lines().position(|line| line.contains(text)).expect("text is in the contract") + 1
 }
 
-fn the_bundled_contract_is_accepted() {
-    if let Err(problems) = gauntlet_scenarios::registry::parse("system.yaml", CORDUM) {
-        panic!("{problems}");
-    }
-}
-
 fn document_url_must_be_http() {
-    let errors = mistakes("document: cordum.md", "document: cordum.md\ndocumentUrl: 'javascript:alert(1)'");
+    let errors = mistakes_in(CORDUM, "document: cordum.md", "document: cordum.md\ndocumentUrl: 'javascript:alert(1)'");
     assert!(errors.contains("is not a valid document URL") && errors.contains("https:// or http://"), "{errors}");
 }
 
 fn document_anchor_must_be_a_fragment_of_a_known_url() {
     let from = "    reference: cordum.md, 1. Base Manifests, Resource Inventory\n";
-    let errors = mistakes(from, &format!("{from}    at: resource-inventory\n"));
+    let errors = mistakes_in(CORDUM, from, &format!("{from}    at: resource-inventory\n"));
     assert!(errors.contains("`at` requires a document URL"), "{errors}");
     for (at, accepted) in [("'#resource-inventory'", true), ("resource-inventory", true), ("'two words'", false)] {
         let promise = format!("{from}    at: {at}\n");
         let text =
             CORDUM.replacen(from, &promise, 1).replacen("document:", "documentUrl: https://d.example\ndocument:", 1);
-        let parsed = gauntlet_scenarios::registry::parse("system.yaml", &text);
+        let parsed = registry::parse("system.yaml", &text);
         assert_eq!(parsed.is_ok(), accepted, "{at}");
         if let Err(problems) = parsed {
             assert!(problems.to_string().contains("is not a valid URL fragment"), "{problems}");
@@ -44,7 +40,7 @@ fn document_anchor_must_be_a_fragment_of_a_known_url() {
 }
 
 fn overlays_resolve_what_they_override_and_leave_out() {
-    let contract = gauntlet_scenarios::registry::parse("system.yaml", CORDUM).unwrap();
+    let contract = registry::parse("system.yaml", CORDUM).unwrap();
     let production = contract.for_overlay(None).unwrap();
     assert_eq!(production.overlay_name, "production");
     assert_eq!(production.replicas(production.workload("cordum-scheduler").unwrap()), 2);
@@ -117,7 +113,7 @@ fn mistakes_are_located_and_explained() {
         ("protocols: [udp, tcp]", "protocols: [upd, tcp]", "unknown value `upd`"),
         ("restore:\n", "retainsOlder: true\n    restore:\n", "`retainsOlder` needs a restore step with `{until}`"),
     ] {
-        let errors = mistakes(from, to);
+        let errors = mistakes_in(CORDUM, from, to);
         assert!(errors.contains(expected), "for {to:?} the errors were:\n{errors}");
         assert!(errors.starts_with("system.yaml:"), "no position for {to:?}:\n{errors}");
     }
@@ -130,21 +126,20 @@ fn stubs_and_volumes_that_cannot_be_tested_are_refused() {
         (volundr, "{stub: volundr-skuld}", "{stub: volundr-skuld}\n    jobs: {do: URL}", "may only `migrate`"),
         (kosmos, "boundToNode: true", "boundToNode: false", "promises nothing about its volumes"),
     ] {
-        let problems =
-            gauntlet_scenarios::registry::parse("system.yaml", &text.replacen(from, to, 1)).unwrap_err().to_string();
+        let problems = mistakes_in(text, from, to);
         assert!(problems.contains(expected), "{problems}");
     }
 }
 
 fn dangling_reference_is_reported_with_its_position() {
-    let errors = mistakes("clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
+    let errors = mistakes_in(CORDUM, "clientTls: cordum-client-tls", "clientTls: nowhere-at-all");
     let expected = format!("system.yaml:{}:16: no certificate's secret", line_of("clientTls: cordum-client-tls"));
     assert!(errors.starts_with(&expected), "{errors}");
 }
 
 fn every_mistake_is_reported_at_once() {
     let broken = CORDUM.replacen("promise: quota", "promise: a", 1).replacen("promise: limits", "promise: b", 1);
-    let problems = gauntlet_scenarios::registry::parse("system.yaml", &broken).unwrap_err();
+    let problems = registry::parse("system.yaml", &broken).unwrap_err();
     assert_eq!(problems.0.len(), 2, "{problems}");
 }
 
@@ -153,7 +148,7 @@ fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
         ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", objectives, expectedFailures"][..]),
         ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
     ] {
-        let errors = mistakes(from, to);
+        let errors = mistakes_in(CORDUM, from, to);
         assert!(expected.iter().all(|part| errors.contains(part)), "{errors}");
     }
 }
@@ -165,15 +160,13 @@ fn records_and_renewals_that_would_verify_nothing_are_refused() {
         ("get?{id}", "get?{key}", "{key} has no value here"),
         ("[kubectl rollout restart statefulset/bus -n pinboard]", "[]", "needs `commands`"),
     ] {
-        let parsed = gauntlet_scenarios::registry::parse("system.yaml", &pinboard.replacen(from, to, 1));
-        let errors = parsed.err().map(|problems| problems.to_string()).unwrap_or_default();
+        let errors = mistakes_in(pinboard, from, to);
         assert!(errors.contains(expected), "{to}: {errors}");
     }
 }
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        the_bundled_contract_is_accepted,
         document_url_must_be_http,
         document_anchor_must_be_a_fragment_of_a_known_url,
         overlays_resolve_what_they_override_and_leave_out,

@@ -3,6 +3,7 @@
 
 mod names;
 
+use crate::output::document;
 use crate::support::{Place, copy_directory, in_harness};
 use gauntlet_recording::event::{self, SCHEMA};
 use serde_json::{Value, json};
@@ -21,12 +22,6 @@ fn with_runs() -> Place {
     place
 }
 
-fn document(place: &Place, arguments: &[&str]) -> Value {
-    let ended = place.gauntlet(&[arguments, &["--output", "json"]].concat());
-    assert_eq!(ended.code, 0, "{arguments:?}: {}{}", ended.stdout, ended.stderr);
-    serde_json::from_str(&ended.stdout).unwrap()
-}
-
 fn assert_rechecked(place: &Place, run: &str) {
     let ended = place.gauntlet(&["check", run]);
     ended.assert_stdout(0, &["pod.kill: passed, as before", "results unchanged", "no result changed"]);
@@ -39,7 +34,7 @@ fn every_run_is_rechecked_with_the_same_results() {
 
 fn results_of_an_old_run_that_cannot_be_repeated_are_listed() {
     let place = with_runs();
-    let kept = document(&place, &["check", "3-early"])["scenarios"][0]["not_rechecked"].take();
+    let kept = document(&place, "check 3-early", 0)["scenarios"][0]["not_rechecked"].take();
     let titles: Vec<&str> = kept.as_array().unwrap().iter().map(|check| check["title"].as_str().unwrap()).collect();
     assert!(!titles.is_empty());
     place.gauntlet(&["check", "3-early"]).assert_stdout(0, &titles);
@@ -49,13 +44,13 @@ fn every_run_is_reported_and_compared_with_a_run_of_today() {
     let place = with_runs();
     for format in formats() {
         place.gauntlet(&["report", &format]).assert_stdout(0, &["pod.kill  passed", "PASSED"]);
-        let compared = document(&place, &["diff", &format, &SCHEMA.to_string()]);
+        let compared = document(&place, &format!("diff {format} {SCHEMA}"), 0);
         assert_eq!(compared["scenarios"][0]["before"]["status"], "passed", "{format}");
     }
 }
 
 fn a_history_has_the_runs_of_all_formats() {
-    let history = document(&with_runs(), &["history", "reports"]);
+    let history = document(&with_runs(), "history reports", 0);
     assert_eq!(history["histories"][0]["scenarios"][0]["verdicts"], json!(vec!["passed"; formats().len()]));
 }
 
@@ -67,8 +62,8 @@ fn a_merged_run_has_the_current_format_throughout() {
         let whole = json!({"shard": {"number": 1, "of": 1}, "scenarios": ["pod.kill"], "command": "gauntlet run",
             "allow_empty": false, "has_chart": false});
         place.write(&file, &events.replacen('{', &format!("{{\"part_of\":{whole},"), 1));
-        document(&place, &["merge", &format!("reports/{format}"), "--report", "merged"]);
-        let merged = std::fs::read_dir(place.path("merged")).unwrap().next().unwrap().unwrap().path();
+        document(&place, &format!("merge reports/{format} --report merged"), 0);
+        let merged = place.only_run("merged");
         let events = std::fs::read_to_string(merged.join("events.jsonl")).unwrap();
         assert!(events.lines().all(|line| line.starts_with(&format!("{{\"schema\":{SCHEMA},"))), "{format}");
         assert_rechecked(&place, merged.to_str().unwrap());

@@ -4,6 +4,7 @@
 use gauntlet_manifests::yaml;
 use std::collections::BTreeSet;
 use std::process::Command;
+use test_servers::stdout_of;
 
 const MANIFESTS: &str = include_str!("../../../../scenarios/systems/cordum/deploy/k8s/production/redis.yaml");
 
@@ -21,13 +22,9 @@ fn orders(placements: &[String]) -> Vec<Vec<usize>> {
     let script = objects.iter().find_map(|object| object["data"]["spread.sh"].as_str()).expect("the script");
     let arguments =
         |nodes: &String| nodes.chars().enumerate().map(|(pod, node)| format!("{node}/{pod} ")).collect::<String>();
-    let output = Command::new("sh")
-        .args(["-euc", &format!("{script}\nfor pods in \"$@\"; do spread $pods; done"), "sh"])
-        .args(placements.iter().map(arguments))
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let pods: Vec<usize> = String::from_utf8_lossy(&output.stdout).lines().map(|pod| pod.parse().unwrap()).collect();
+    let script = format!("{script}\nfor pods in \"$@\"; do spread $pods; done");
+    let output = stdout_of(Command::new("sh").args(["-euc", &script, "sh"]).args(placements.iter().map(arguments)));
+    let pods: Vec<usize> = output.lines().map(|pod| pod.parse().unwrap()).collect();
     pods.chunks(6).map(<[usize]>::to_vec).collect()
 }
 
