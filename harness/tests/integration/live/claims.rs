@@ -1,7 +1,7 @@
 //! Tests that a run never reports an untested check as passed, and that a defect in the manifests does not disable the
 //! check that should find it.
 
-use crate::support::Place;
+use crate::support::{Place, run_as_root};
 use gauntlet_recording::event::{Event, Record};
 use serde_json::json;
 
@@ -65,9 +65,8 @@ ingresses:
 
 /// The exit code of a run of these scenarios, and its results as `check subject outcome`.
 fn results(only: &str) -> (i32, Vec<String>) {
-    live_test::require_root();
-    let place = Place::with_files(&[("shop.yaml", SHOP), ("system.yaml", CONTRACT)]);
-    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--events", "-", "--only", only]);
+    let files = [("shop.yaml", SHOP), ("system.yaml", CONTRACT)];
+    let ended = run_as_root(&files, &format!(". --nodes 1 --ideal --events - --only {only}"));
     assert!([0, 1, 3].contains(&ended.code), "no verdict, but exit code {}: {}", ended.code, ended.stderr);
     assert!(!ended.stdout.contains("no data is lost"), "nothing is written: {}", ended.stdout);
     let line = |line: &str| {
@@ -99,7 +98,6 @@ fn a_promise_about_what_is_not_deployed_fails() {
 }
 
 fn a_promised_built_in_check_about_what_is_not_deployed_fails() {
-    live_test::require_root();
     let contract =
         "{name: shop, title: A shop, document: none, overlays: {production: {path: shop.yaml, default: true}},
       prerequisites: {namespaces: [shop]}, images: [{name: shop/web, runs: {listener: [8080]}}],
@@ -107,9 +105,8 @@ fn a_promised_built_in_check_about_what_is_not_deployed_fails() {
       promises: [{id: all, says: It has all, reference: README,
         builtInChecks: [kubernetes.autoscales, kubernetes.ingress-routes-work]}]}";
     let web = SHOP.split("---").find(|object| object.contains("kind: Deployment")).unwrap();
-    let place = Place::with_files(&[("shop.yaml", web), ("system.yaml", contract)]);
-    let only = "autoscaler.load,ingress.routes";
-    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", only]);
+    let files = [("shop.yaml", web), ("system.yaml", contract)];
+    let ended = run_as_root(&files, ". --nodes 1 --ideal --only autoscaler.load,ingress.routes");
     assert!(ended.stdout.contains("2 failed"), "{}{}", ended.stdout, ended.stderr);
 }
 

@@ -1,14 +1,13 @@
 //! Tests `drain.quorum` without a contract, and the warnings about what succeeded only because Gauntlet added a node.
 
-use crate::support::{Place, assert_says};
+use crate::support::{assert_says, run_as_root};
 
 const NATS: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.yaml");
 const NATS_CONF: &str = include_str!("../../../../scenarios/tests/deployments/jetstream/deploy/nats.conf");
 
 pub fn assert_run(manifests: &str, options: &str, code: i32, says: &[&str]) {
-    live_test::require_root();
-    let place = Place::with_files(&[("all.yaml", manifests)]);
-    assert_says(&place.run_line(&format!("run all.yaml --namespace bus --dns-ttl 1 --verbose {options}")), code, says);
+    let arguments = format!("all.yaml --namespace bus --dns-ttl 1 --verbose {options}");
+    assert_says(&run_as_root(&[("all.yaml", manifests)], &arguments), code, says);
 }
 
 pub fn jetstream(min_available: u8) -> String {

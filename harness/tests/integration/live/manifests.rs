@@ -1,6 +1,6 @@
 //! Tests that a single command gives a verdict on plain manifests, without a contract.
 
-use crate::support::{self, Ended, Place, assert_says, deployment};
+use crate::support::{self, Ended, Place, assert_says, deployment, run_as_root};
 use gauntlet_machine::programs::Found;
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -35,16 +35,7 @@ spec:
 }
 
 fn run(manifests: &str, only: &str) -> Ended {
-    live_test::require_root();
-    Place::with_files(&[("shop.yaml", manifests)]).gauntlet(&[
-        "run",
-        "shop.yaml",
-        "--nodes",
-        "2",
-        "--stubs",
-        "--only",
-        only,
-    ])
+    run_as_root(&[("shop.yaml", manifests)], &format!("shop.yaml --nodes 2 --stubs --only {only}"))
 }
 
 /// Runs a command with these programs in place of the cache.
@@ -104,9 +95,7 @@ spec:
 ";
 
 fn a_pod_that_exits_until_a_cached_nxdomain_expires_has_started() {
-    live_test::require_root();
-    let place = Place::with_files(&[("shop.yaml", TOO_EARLY)]);
-    let ended = place.gauntlet(&["run", "shop.yaml", "--dns-ttl", "30", "--smoke"]);
+    let ended = run_as_root(&[("shop.yaml", TOO_EARLY)], "shop.yaml --dns-ttl 30 --smoke");
     assert_says(&ended, 0, &["2 passed"]);
 }
 
@@ -215,14 +204,13 @@ spec:
       initContainers: [{name: proxy, image: example.com/shop/proxy:1, restartPolicy: Always}]
       containers: [{name: migrate, image: busybox, command: [sh, -c, 'echo no such column; exit 1']}]
 ";
-    live_test::require_root();
     let chart = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
     let files = [
         ("shop/Chart.yaml", chart),
         ("shop/templates/hook.yaml", HOOK),
         ("shop/templates/all.yaml", &shop("settings")),
     ];
-    let ended = Place::with_files(&files).gauntlet(&["run", "shop", "--nodes", "1", "--stubs", "--smoke"]);
+    let ended = run_as_root(&files, "shop --nodes 1 --stubs --smoke");
     assert_says(&ended, 1, &["the hook Job migrate", "no such column"]);
 }
 

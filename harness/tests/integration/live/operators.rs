@@ -1,7 +1,7 @@
 //! Tests custom resources with and without their operator (the example in `docs/operator`), and runs on several
 //! Kubernetes versions.
 
-use crate::support::{Ended, Place, assert_says, in_harness};
+use crate::support::{Ended, Place, assert_says, in_harness, run_as_root};
 use gauntlet_cluster::host::{self, apt, programs};
 use gauntlet_machine::programs::{Finder, releases};
 use std::process::Command;
@@ -53,33 +53,16 @@ fn lint_judges_rules_of_definitions_unless_it_has_no_api_server() {
 }
 
 fn a_resource_for_which_nothing_is_created_is_named_and_inconclusive() {
-    live_test::require_root();
     let files = [("operator.yaml", &*format!("{DEFINITION}---{PAUSE}")), ("app.yaml", &queue(3))];
-    let ended = Place::with_files(&files).gauntlet(&[
-        "run",
-        "operator.yaml",
-        "app.yaml",
-        "--smoke",
-        "--skip",
-        "manifests",
-        "--nodes",
-        "1",
-    ]);
+    let ended = run_as_root(&files, "operator.yaml app.yaml --smoke --skip manifests --nodes 1");
     assert_says(&ended, 3, &["nothing was created for Queue", "not tested, since nothing was created for them: Queue"]);
 }
 
 fn a_release_is_qualified_on_each_version_in_one_report() {
-    live_test::require_root();
     // Kubernetes 1.32 has removed this version of the API.
     let old = "{apiVersion: flowcontrol.apiserver.k8s.io/v1beta3, kind: FlowSchema, metadata: {name: old},
         spec: {priorityLevelConfiguration: {name: global-default}}}";
-    let ended = Place::with_files(&[("all.yaml", &format!("{old}\n---{PAUSE}"))]).gauntlet(&[
-        "run",
-        "all.yaml",
-        "--smoke",
-        "--kubernetes",
-        "1.34,1.31",
-    ]);
+    let ended = run_as_root(&[("all.yaml", &format!("{old}\n---{PAUSE}"))], "all.yaml --smoke --kubernetes 1.34,1.31");
     let says =
         ["deployment.ready@1.34.3 failed", "deployment.ready@1.31.4 passed", "deployment.manifests@1.31.4 passed"];
     assert_says(&ended, 1, &says);

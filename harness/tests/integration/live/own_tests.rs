@@ -1,7 +1,7 @@
 //! Runs tests that users write: the examples in `docs/own-tests`, and a test with each kind of step on the same
 //! deployment.
 
-use crate::support::{Place, assert_says, in_harness};
+use crate::support::{Place, assert_says, in_harness, run_as_root};
 
 const EXAMPLES: [&str; 5] = ["cpu-stress", "network-partition", "new-page", "redis-restart", "scale"];
 
@@ -37,25 +37,23 @@ fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
 }
 
 fn a_test_without_its_program_is_inconclusive_unless_the_contract_names_it() {
-    live_test::require_root();
     let pod = "{apiVersion: v1, kind: Pod, metadata: {name: idle}, spec: {terminationGracePeriodSeconds: 0, \
                containers: [{name: idle, image: busybox, command: [sleep, '600']}]}}";
     let test = "{needs: {programs: [no-such-program]}, steps: [{assert: {resource: {kind: Pod}}}]}";
     let contract = "overlays: {live: {path: pod.yaml}}\n\
                     expectedFailures: [{promise: coverage.complete, subject: accepted, reason: only on Fridays}]";
-    let place = Place::with_files(&[
+    let files = [
         ("system.yaml", contract),
         ("pod.yaml", pod),
         ("gauntlet-tests/accepted.yaml", test),
         ("gauntlet-tests/wanted.yaml", test),
         ("gauntlet-tests/wrapped.yaml", "steps: [{run: {command: [sh, -c, no-such-program]}}]"),
-    ]);
-    let ended = place.gauntlet(&["run", ".", "--only", "accept,want,wrap", "--allow-run", "--parallel", "1"]);
+    ];
+    let ended = run_as_root(&files, ". --only accept,want,wrap --allow-run --parallel 1");
     assert_says(&ended, 3, &["--skip wanted", "only on Fridays", "exit code 127", "2 inconclusive, 1 skipped"]);
 }
 
 fn placeholders_stand_for_what_each_fault_can_hit() {
-    live_test::require_root();
     let steps = "steps:
   - faults: [{stop: $all}]
   - faults: [{kill: {primary: $each}}]
@@ -64,8 +62,8 @@ fn placeholders_stand_for_what_each_fault_can_hit() {
   - faults: [{restart: $each}]
   - faults: [{damage-files: {of: $all, named: dump.rdb}}]
 ";
-    let place = Place::with_files(&[("app.yaml", include_str!("placeholders.yaml")), ("steps.yaml", steps)]);
-    let ended = place.gauntlet(&["run", "app.yaml", "--schedule", "steps.yaml", "--verbose"]);
+    let files = [("app.yaml", include_str!("placeholders.yaml")), ("steps.yaml", steps)];
+    let ended = run_as_root(&files, "app.yaml --schedule steps.yaml --verbose");
     let texts = [
         ", db-0 gracefully",
         "fault: kill and delete db-0",

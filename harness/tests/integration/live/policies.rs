@@ -1,21 +1,14 @@
 //! `network.matrix` without a contract, and the blocked calls that `deployment.ready` sees.
 
 use super::coverage::assert_ends;
-use crate::support::Place;
+use crate::support::run_as_root;
 
 const GUARDED: &str = include_str!("../../../../scenarios/tests/deployments/guarded-redis/deploy/redis.yaml");
 
-/// Runs `network.matrix`, asserts the exit code, and returns the output joined into one line.
-fn output_of(manifests: &str, options: &[&str], code: i32) -> String {
-    live_test::require_root();
-    let place = Place::with_files(&[("all.yaml", manifests)]);
-    let ended = place.gauntlet(&[&["run", "all.yaml", "--only", "network.matrix"][..], options].concat());
-    ended.assert_stdout(code, &[]);
-    ended.words()
-}
-
 fn blocked_needs_fail_and_likely_mistakes_warn() {
-    let output = output_of(include_str!("policies.yaml"), &[], 1);
+    let ended = run_as_root(&[("all.yaml", include_str!("policies.yaml"))], "all.yaml --only network.matrix");
+    ended.assert_code(1);
+    let output = ended.words();
     for expected in [
         "cart 8080/tcp: expected allowed, seen timeout",
         "dns 53/udp: expected allowed, seen timeout",
@@ -32,7 +25,7 @@ fn blocked_needs_fail_and_likely_mistakes_warn() {
 }
 
 fn a_guarded_store_passes_without_a_warning() {
-    output_of(GUARDED, &["--strict"], 0);
+    run_as_root(&[("all.yaml", GUARDED)], "all.yaml --only network.matrix --strict").assert_code(0);
 }
 
 fn a_blocked_call_fails_a_smoke_test_only_if_the_manifests_state_its_address() {

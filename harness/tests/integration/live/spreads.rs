@@ -1,6 +1,6 @@
 //! Tests that the nodes and StorageClasses that Gauntlet provides let the scheduler spread pods as in production.
 
-use crate::support::{Place, assert_says};
+use crate::support::{assert_says, run_as_root};
 
 /// A Deployment of three replicas that must be spread evenly over the domains of `key`, and that share a volume.
 fn spread_over(name: &str, key: &str) -> String {
@@ -31,10 +31,9 @@ spec: {{storageClassName: files, accessModes: [ReadWriteMany], resources: {{requ
 }
 
 fn strict_spreads_over_zones_and_nodes_have_room_for_a_surge_pod() {
-    live_test::require_root();
     let both = [spread_over("zonal", "topology.kubernetes.io/zone"), spread_over("nodal", "kubernetes.io/hostname")];
-    let place = Place::with_files(&[("workers.yaml", &both.join("---\n"))]);
-    let ended = place.gauntlet(&["run", "workers.yaml", "--stubs", "--ideal", "--only", "release.restart"]);
+    let files = [("workers.yaml", &*both.join("---\n"))];
+    let ended = run_as_root(&files, "workers.yaml --stubs --ideal --only release.restart");
     assert_says(&ended, 0, &["1 passed"]);
 }
 

@@ -151,6 +151,12 @@ impl Place {
     }
 }
 
+/// Requires root, and runs `gauntlet run` with the words of `arguments` in a place with these files.
+pub fn run_as_root(files: &[(&str, &str)], arguments: &str) -> Ended {
+    live_test::require_root();
+    Place::with_files(files).run_line(&format!("run {arguments}"))
+}
+
 /// On drop, deletes the clusters that runs have kept in a test's directory, even after a failed assertion.
 pub struct Retained<'a>(pub &'a Place);
 

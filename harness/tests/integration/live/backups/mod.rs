@@ -1,6 +1,6 @@
 //! Tests that Gauntlet restores backups and checks their content, even if no contract describes them.
 
-use crate::support::Place;
+use crate::support::run_as_root;
 use gauntlet_findings::Outcome;
 use gauntlet_recording::event::{Event, Record};
 
@@ -9,10 +9,8 @@ const POSTGRES: &str = include_str!("postgres.yaml");
 /// Runs `backup.jobs`, and asserts the exit code and the `expected` check results. Each expected result is an outcome
 /// and a part of the check's message.
 fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
-    live_test::require_root();
-    let place = Place::with_files(&[("shop.yaml", &manifests.join("---\n"))]);
-    let ended =
-        place.gauntlet(&["run", "shop.yaml", "--nodes", "1", "--ideal", "--events", "-", "--only", "backup.jobs"]);
+    let files = [("shop.yaml", &*manifests.join("---\n"))];
+    let ended = run_as_root(&files, "shop.yaml --nodes 1 --ideal --events - --only backup.jobs");
     let result = |line: &str| match Record::from_line(line).unwrap().event {
         Event::Checked { result, .. } => Some((result.outcome, result.finding.message)),
         _ => None,

@@ -1,7 +1,7 @@
 //! Tests replicated stores without a contract. Each healthy store has variants that are broken in one place.
 
 use super::coverage::assert_ends;
-use crate::support::{Ended, Place, words};
+use crate::support::{Ended, run_as_root, words};
 
 const VALKEY: &str = include_str!("valkey.yaml");
 const SENTINEL: &str = include_str!("sentinel.yaml");
@@ -13,8 +13,7 @@ const POSTGRES_FAILOVER: &str = "--only postgres.failover";
 
 /// Runs `gauntlet run` with these arguments on one node, in a directory with these files.
 fn run(files: &[(&str, &str)], arguments: &str) -> Ended {
-    live_test::require_root();
-    Place::with_files(files).run_line(&format!("run {arguments} --nodes 1 --ideal"))
+    run_as_root(files, &format!("{arguments} --nodes 1 --ideal"))
 }
 
 fn an_empty_primary_that_wipes_its_replica_fails() {

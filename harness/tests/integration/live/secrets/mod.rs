@@ -1,7 +1,7 @@
 //! Tests Secrets that the manifests describe only through the objects that generate them, and workloads that depend on
 //! an operator that is not installed.
 
-use crate::support::{Ended, Place, assert_says};
+use crate::support::{Ended, Place, assert_says, run_as_root};
 use serde_json::json;
 
 const SOURCES: &str = include_str!("sources.yaml");
@@ -9,9 +9,7 @@ const SOURCES: &str = include_str!("sources.yaml");
 const DATABASE: &str = "{apiVersion: db.example/v1, kind: Database, metadata: {name: stock}}\n";
 
 fn smoke(manifests: &str) -> Ended {
-    live_test::require_root();
-    Place::with_files(&[("all.yaml", manifests)])
-        .gauntlet(&["run", "all.yaml", "--smoke", "--nodes", "1", "--pull", "never"])
+    run_as_root(&[("all.yaml", manifests)], "all.yaml --smoke --nodes 1 --pull never")
 }
 
 /// A pod that is ready once this script has succeeded.
