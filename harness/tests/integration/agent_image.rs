@@ -3,7 +3,7 @@
 use gauntlet_provider_kind::load;
 use std::path::Path;
 use std::process::Command;
-use test_servers::stdout_of;
+use test_servers::{require_docker, stdout_of};
 
 /// The run label of this test's images; no real run has it.
 const RUN: &str = "test-of-the-agent-image";
@@ -14,11 +14,6 @@ const LIBRARIES: u64 = 20 << 20;
 
 fn docker(arguments: &[&str]) -> String {
     stdout_of(Command::new("docker").args(arguments)).trim().to_owned()
-}
-
-fn require_docker() {
-    let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
-    live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
 }
 
 /// The size of a program without debug symbols.

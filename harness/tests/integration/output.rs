@@ -7,10 +7,10 @@ use serde_json::Value;
 const FAILING_RUN: &str =
     "run guestbook --only deployment.conformance --mutant deployment.conformance/address-of-the-wrong-service";
 
-/// Runs a command with `-o json`, asserts its exit code, and parses all of its standard output as one document.
+/// Runs a command, asserts its exit code, and parses all of its standard output as one document.
 #[track_caller]
 pub fn document(place: &Place, command: &str, code: i32) -> Value {
-    let ended = place.gauntlet(&Vec::from_iter(command.split(' ').chain(["-o", "json"])));
+    let ended = place.run_line(command);
     assert_eq!(ended.code, code, "{command}: {}{}", ended.stdout, ended.stderr);
     serde_json::from_str(&ended.stdout).unwrap_or_else(|error| panic!("{command}: {error}: {}", ended.stdout))
 }
@@ -34,7 +34,7 @@ fn commands_print_one_json_document_also_for_an_error() {
         ("check nothing", 2, "/error/message"),
         ("explain nothing", 2, "/error/hints/0"),
     ] {
-        let document = document(&place, command, code);
+        let document = document(&place, &format!("{command} -o json"), code);
         assert!(document.pointer(field).is_some(), "{command}: {document}");
     }
 }
@@ -43,7 +43,7 @@ fn a_run_and_its_merged_shards_give_json_and_junit() {
     let place = Place::new();
     let run = format!("{FAILING_RUN} --shard 1/1 --report shards");
     for (command, file) in [(run.as_str(), "results/run.xml"), ("merge shards", "merged.xml")] {
-        let document = document(&place, &format!("{command} --junit {file}"), 1);
+        let document = document(&place, &format!("{command} --junit {file} -o json"), 1);
         assert_eq!(document["status"], "failed");
         assert_eq!(document["scenarios"][0]["name"], "deployment.conformance");
         assert!(std::fs::read_to_string(place.path(file)).unwrap().contains("<failure"));
@@ -66,7 +66,7 @@ fn invalid_input_replaces_the_junit_file_of_an_earlier_run() {
 fn a_run_that_times_out_is_inconclusive_and_leaves_only_its_reports() {
     live_test::require_root();
     let place = Place::new();
-    let command = "run guestbook --only drain.nodes --repeat 100 --parallel 1 --timeout 1m --junit junit.xml";
+    let command = "run guestbook --only drain.nodes --repeat 100 --parallel 1 --timeout 1m --junit junit.xml -o json";
     let document = document(&place, command, 3);
     assert_eq!(document["status"], "inconclusive", "{document}");
     assert!(document["notes"].to_string().contains("the run timed out after 1m"), "{document}");

@@ -123,13 +123,11 @@ fn messages_of_a_stream_that_is_gone_are_found_lost() {
     assert!(report.published.lost >= 100, "{report:?}");
 }
 
-fn delete_message(server: &str, sequence: u64) {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let client = async_nats::connect(server).await.unwrap();
-        let stream = async_nats::jetstream::new(client).get_stream("GAUNTLET").await.unwrap();
-        assert!(stream.delete_message(sequence).await.unwrap());
-    });
+#[tokio::main(flavor = "current_thread")]
+async fn delete_message(server: &str, sequence: u64) {
+    let client = async_nats::connect(server).await.unwrap();
+    let stream = async_nats::jetstream::new(client).get_stream("GAUNTLET").await.unwrap();
+    assert!(stream.delete_message(sequence).await.unwrap());
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -30,14 +30,11 @@ struct Pod {
     pid: i32,
 }
 
-fn require_all() {
-    live_test::require_root();
-    require(&["nft", "ip", "unshare", "nsenter", "setpriv"]);
-}
-
 impl Node {
     fn start(lease_seconds: u32) -> Self {
         static RUNS: AtomicU32 = AtomicU32::new(0);
+        live_test::require_root();
+        require(&["nft", "ip", "unshare", "nsenter", "setpriv"]);
         let run = format!("t{}-{}", std::process::id(), RUNS.fetch_add(1, Ordering::Relaxed));
         let mut node = Self { directory: tempfile::tempdir().unwrap(), agent: None, lease_seconds, run };
         node.start_agent();
@@ -169,7 +166,6 @@ fn await_no_rules(pod: &Pod) {
 }
 
 fn traffic_is_partitioned_counted_and_restored() {
-    require_all();
     let node = Node::start(60);
     let a = node.pod("a");
     let b = node.pod("b");
@@ -198,7 +194,6 @@ fn traffic_is_partitioned_counted_and_restored() {
 }
 
 fn restarted_container_is_stopped_until_released() {
-    require_all();
     let node = Node::start(60);
     let mut first = node.pod("a");
     wait_until("the container to run", SOON, || match node.ask(&Request::Look(node.container("a"))) {
@@ -245,14 +240,12 @@ fn assert_nothing_is_in_effect(node: &Node, a: &Pod, second: &Pod) {
 }
 
 fn lease_expiry_heals_all_faults() {
-    require_all();
     let node = Node::start(5);
     let (a, second) = disturbed(&node);
     assert_nothing_is_in_effect(&node, &a, &second);
 }
 
 fn next_agent_heals_the_faults_of_a_killed_one() {
-    require_all();
     let mut node = Node::start(60);
     let (a, second) = disturbed(&node);
     node.agent.take().unwrap().kill();
@@ -262,7 +255,6 @@ fn next_agent_heals_the_faults_of_a_killed_one() {
 }
 
 fn sigterm_heals_all_faults_before_exit() {
-    require_all();
     let mut node = Node::start(60);
     let (a, second) = disturbed(&node);
     assert_eq!(node.agent.take().unwrap().terminate(), Some(0));

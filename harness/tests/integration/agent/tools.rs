@@ -1,27 +1,23 @@
 //! Tests the agent's small tools, such as its subset of the `nats` CLI, against real servers.
 
 use std::path::Path;
-use std::process::Output;
 use std::time::Duration;
 
 use super::{AGENT, PROGRAM};
+use crate::support::{Ended, assert_says, finish};
 use test_servers::nats::Nats;
 use test_servers::redis::Cluster;
 use test_servers::{Process, free_port, strings, wait_until};
 
 /// Runs `agent nats ARGS…` in the way that a backup script would.
-fn nats(servers: &Nats, args: &[&str]) -> Output {
-    AGENT.command(&["nats"]).args(servers.options()).args(args).output().unwrap()
-}
-
-fn output_text(output: &Output) -> String {
-    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+fn nats(servers: &Nats, args: &[&str]) -> Ended {
+    finish(AGENT.command(&["nats"]).args(servers.options()).args(args))
 }
 
 fn info(servers: &Nats, stream: &str) -> serde_json::Value {
-    let output = nats(servers, &["stream", "info", stream]);
-    assert!(output.status.success(), "{}", output_text(&output));
-    serde_json::from_slice(&output.stdout).unwrap()
+    let ended = nats(servers, &["stream", "info", stream]);
+    ended.assert_code(0);
+    serde_json::from_str(&ended.stdout).unwrap()
 }
 
 fn backup_and_restore(servers: &Nats) {
@@ -33,17 +29,15 @@ fn backup_and_restore(servers: &Nats) {
     let path = directory.path().join("GAUNTLET.snapshot");
     let path = path.to_str().unwrap();
 
-    let saved = nats(servers, &["stream", "backup", "GAUNTLET", path]);
-    assert!(saved.status.success(), "{}", output_text(&saved));
+    nats(servers, &["stream", "backup", "GAUNTLET", path]).assert_code(0);
     assert!(Path::new(path).join("backup.json").is_file());
 
     let there = nats(servers, &["stream", "restore", "GAUNTLET", path]);
-    assert!(!there.status.success(), "the restore overwrote an existing stream");
+    assert_ne!(there.code, 0, "the restore overwrote an existing stream");
 
-    assert!(nats(servers, &["stream", "rm", "GAUNTLET", "--force"]).status.success());
-    assert!(!output_text(&nats(servers, &["stream", "ls"])).contains("GAUNTLET"));
-    let restored = nats(servers, &["stream", "restore", "GAUNTLET", path]);
-    assert!(restored.status.success(), "{}", output_text(&restored));
+    nats(servers, &["stream", "rm", "GAUNTLET", "--force"]).assert_code(0);
+    assert!(!nats(servers, &["stream", "ls"]).words().contains("GAUNTLET"));
+    nats(servers, &["stream", "restore", "GAUNTLET", path]).assert_code(0);
     let after = info(servers, "GAUNTLET");
     for part in ["messages", "first_seq", "last_seq"] {
         assert_eq!(after["state"][part], before["state"][part], "{part}");
@@ -62,9 +56,8 @@ fn stream_comes_back_from_its_backup_on_a_cluster_with_tls() {
 fn backup_of_a_missing_stream_fails_with_a_message() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("x");
-    let output = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(output_text(&output).contains("stream not found"), "{}", output_text(&output));
+    let ended = nats(&Nats::single(), &["stream", "snapshot", "NOWHERE", path.to_str().unwrap()]);
+    assert_says(&ended, 1, &["stream not found"]);
     assert!(!path.join("backup.json").exists());
 }
 
@@ -94,9 +87,9 @@ fn scripts_make_streams_consumers_and_buckets_and_use_them() {
         ("kv history settings colour", false, "--cluster kind"),
         ("bench orders.new", false, "--cluster kind"),
     ] {
-        let output = nats(&servers, &command.split(' ').collect::<Vec<_>>());
-        assert_eq!(output.status.success(), succeeds, "{command}: {}", output_text(&output));
-        assert!(output_text(&output).contains(says), "{command}: {}", output_text(&output));
+        let ended = nats(&servers, &command.split(' ').collect::<Vec<_>>());
+        let output = ended.stdout + &ended.stderr;
+        assert!((ended.code == 0) == succeeds && output.contains(says), "{command}: {output}");
     }
 }
 
@@ -105,12 +98,13 @@ fn a_request_is_answered_through_a_context() {
     let servers = Nats::single();
     let directory = tempfile::tempdir().unwrap();
     let env = vec![("XDG_CONFIG_HOME".to_owned(), directory.path().display().to_string())];
-    let nats = |args: &[String]| AGENT.command(&["nats"]).args(args).envs(env.clone()).output().unwrap();
-    assert!(nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).status.success());
+    let nats = |args: &[String]| finish(AGENT.command(&["nats"]).args(args).envs(env.clone()));
+    nats(&[strings(&["context", "add", "default"]), servers.options()].concat()).assert_code(0);
     let reply = strings(&["agent", "nats", "--context=default", "reply", "--echo", "echo"]);
     let _reply = Process::start("reply", directory.path(), PROGRAM, &reply, &env);
     wait_until("an answer", Duration::from_secs(10), || {
-        let answer = output_text(&nats(&strings(&["--context=default", "request", "echo", "hi"])));
+        let ended = nats(&strings(&["--context=default", "request", "echo", "hi"]));
+        let answer = ended.stdout + &ended.stderr;
         if answer == "hi\n" { Ok(()) } else { Err(answer) }
     });
 }
@@ -138,22 +132,16 @@ fn usage_errors_and_failures_have_different_exit_codes() {
         (&["probe", "--help"][..], "--tcp", 0),
         (&["control", "status", "--addr", "127.0.0.1:1"][..], "no client answers at 127.0.0.1:1", 1),
     ] {
-        let output = AGENT.command(args).output().unwrap();
-        assert_eq!(output.status.code(), Some(code), "{args:?}");
-        assert!(output_text(&output).contains(wanted), "{args:?}: {}", output_text(&output));
+        assert_says(&finish(&mut AGENT.command(args)), code, &[wanted]);
     }
 }
 
 fn http_works_where_there_are_no_certificate_authorities() {
     let directory = tempfile::tempdir().unwrap();
     let nowhere = directory.path().join("none");
-    let asked = AGENT
-        .command(&["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())])
-        .env("SSL_CERT_FILE", &nowhere)
-        .env("SSL_CERT_DIR", &nowhere)
-        .output()
-        .unwrap();
-    assert!(output_text(&asked).contains("no client answers"), "{}", output_text(&asked));
+    let mut ask = AGENT.command(&["control", "status", "--addr", &format!("127.0.0.1:{}", free_port())]);
+    let asked = finish(ask.env("SSL_CERT_FILE", &nowhere).env("SSL_CERT_DIR", &nowhere)).words();
+    assert!(asked.contains("no client answers"), "{asked}");
 }
 
 fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
@@ -174,8 +162,7 @@ fn listener_answers_http_and_grpc_health_on_every_port_until_term() {
 }
 
 fn listener_in_place_of_a_job_exits_immediately() {
-    let output = AGENT.command(&["listener", "80", "--ends"]).output().unwrap();
-    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
+    finish(&mut AGENT.command(&["listener", "80", "--ends"])).assert_code(0);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

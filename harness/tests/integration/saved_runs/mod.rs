@@ -34,7 +34,7 @@ fn every_run_is_rechecked_with_the_same_results() {
 
 fn results_of_an_old_run_that_cannot_be_repeated_are_listed() {
     let place = with_runs();
-    let kept = document(&place, "check 3-early", 0)["scenarios"][0]["not_rechecked"].take();
+    let kept = document(&place, "check 3-early --output json", 0)["scenarios"][0]["not_rechecked"].take();
     let titles: Vec<&str> = kept.as_array().unwrap().iter().map(|check| check["title"].as_str().unwrap()).collect();
     assert!(!titles.is_empty());
     place.gauntlet(&["check", "3-early"]).assert_stdout(0, &titles);
@@ -44,13 +44,13 @@ fn every_run_is_reported_and_compared_with_a_run_of_today() {
     let place = with_runs();
     for format in formats() {
         place.gauntlet(&["report", &format]).assert_stdout(0, &["pod.kill  passed", "PASSED"]);
-        let compared = document(&place, &format!("diff {format} {SCHEMA}"), 0);
+        let compared = document(&place, &format!("diff {format} {SCHEMA} --output json"), 0);
         assert_eq!(compared["scenarios"][0]["before"]["status"], "passed", "{format}");
     }
 }
 
 fn a_history_has_the_runs_of_all_formats() {
-    let history = document(&with_runs(), "history reports", 0);
+    let history = document(&with_runs(), "history reports --output json", 0);
     assert_eq!(history["histories"][0]["scenarios"][0]["verdicts"], json!(vec!["passed"; formats().len()]));
 }
 
@@ -62,7 +62,7 @@ fn a_merged_run_has_the_current_format_throughout() {
         let whole = json!({"shard": {"number": 1, "of": 1}, "scenarios": ["pod.kill"], "command": "gauntlet run",
             "allow_empty": false, "has_chart": false});
         place.write(&file, &events.replacen('{', &format!("{{\"part_of\":{whole},"), 1));
-        document(&place, &format!("merge reports/{format} --report merged"), 0);
+        document(&place, &format!("merge reports/{format} --report merged --output json"), 0);
         let merged = place.only_run("merged");
         let events = std::fs::read_to_string(merged.join("events.jsonl")).unwrap();
         assert!(events.lines().all(|line| line.starts_with(&format!("{{\"schema\":{SCHEMA},"))), "{format}");

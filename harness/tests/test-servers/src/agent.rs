@@ -1,7 +1,7 @@
 //! Runs the agent, which normally runs in Gauntlet's pods, as a local process.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gauntlet_histories::history::History;
 use serde_json::{Value, json};
@@ -71,12 +71,11 @@ impl Client {
     }
 
     /// Waits until each group in the client's status, such as a shard, has `more` further successful operations.
-    pub fn await_ok(&self, more: u64, deadline: Duration) -> Duration {
+    pub fn await_ok(&self, more: u64, deadline: Duration) {
         let counts = |status: &Value| -> Vec<(String, u64)> {
             let groups = status["groups"].as_object().cloned().unwrap_or_default();
             groups.into_iter().map(|(name, group)| (name, group["ok"].as_u64().unwrap())).collect()
         };
-        let began = Instant::now();
         let before = counts(&self.status());
         wait_until("every group succeeds again and again", deadline, || {
             let status = self.status();
@@ -87,7 +86,6 @@ impl Client {
             };
             if !now.is_empty() && now.iter().all(enough) { Ok(()) } else { Err(status.to_string()) }
         });
-        began.elapsed()
     }
 
     /// Waits for `more` further operations that have failed or got no answer.

@@ -11,20 +11,13 @@ use testcontainers::runners::{AsyncBuilder, AsyncRunner};
 use testcontainers::{ContainerAsync, GenericBuildableImage, GenericImage, Image, ImageExt};
 use tokio::runtime::Runtime;
 
-use super::{free_port, require, stdout_of, strings, wait_until};
+use super::{free_port, require, require_docker, stdout_of, strings, wait_until};
 
 /// A label on the containers of these tests, so that leftovers can be found if a test is killed.
 const LABEL: &str = "gauntlet.test/contained";
 
 /// Time that a server gets to exit after SIGTERM.
 const STOP_TIMEOUT_SECONDS: i32 = 20;
-
-/// Ends the current test as ignored unless Docker and the servers' programs are available.
-fn require_all() {
-    let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
-    live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
-    require(&["redis-server", "nats-server"]);
-}
 
 /// Where a server stores its data.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,7 +62,8 @@ impl Server {
     }
 
     fn start_new(program: &str, port: u16, arguments: Vec<String>, ready: WaitFor) -> Self {
-        require_all();
+        require_docker();
+        require(&["redis-server", "nats-server"]);
         let runtime = Runtime::new().unwrap();
         let image = build(&runtime, &format!("gauntlet-test/{program}-{port}"), program).with_wait_for(ready);
         let mut server = Self { image, arguments, port, container: None, runtime };

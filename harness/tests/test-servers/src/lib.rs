@@ -33,6 +33,12 @@ pub fn require(programs: &[&str]) {
     }
 }
 
+/// Ends the current test as ignored unless a Docker engine answers.
+pub fn require_docker() {
+    let engine = Command::new("docker").args(["version", "--format", "{{.Server.Version}}"]).output();
+    live_test::require(engine.is_ok_and(|output| output.status.success()), "needs Docker");
+}
+
 /// Installs the stores' programs on a separate thread, since the test may already be inside a runtime.
 fn install() {
     let stores = programs::REDIS.into_iter().chain(programs::NATS).chain(programs::POSTGRES).chain(programs::ETCD);
@@ -119,9 +125,7 @@ impl Process {
 
     /// Waits for the process to exit.
     pub fn exit_code(&mut self) -> Option<i32> {
-        wait_until(&format!("{} ends", self.name), Duration::from_secs(20), || {
-            self.child.try_wait().unwrap().map(|status| status.code()).ok_or("it runs".into())
-        })
+        wait_until(&format!("{} ends", self.name), Duration::from_secs(20), || self.ended().ok_or("it runs".into()))
     }
 
     /// The exit code, if the process has exited.
