@@ -1,4 +1,4 @@
-//! An HTTPS client for one API server, as an administrator or anonymously.
+//! An HTTPS client for one API server, as an administrator or with the credentials of a request.
 
 use std::path::Path;
 use std::time::Duration;
@@ -20,8 +20,7 @@ pub struct Request<'a> {
     pub path: &'a str,
     pub headers: &'a [(String, String)],
     pub body: Option<String>,
-    /// The value of the Authorization header, or the word `none` to send no credentials. If this field is unset, the
-    /// request uses the administrator's certificate.
+    /// The value of the Authorization header. If it is unset, the request uses the administrator's certificate.
     pub auth: Option<&'a str>,
 }
 
@@ -94,8 +93,8 @@ impl Client {
     }
 
     /// Starts a watch; the answer's body is still to be read.
-    pub async fn watch(&self, path: &str, headers: &[(String, String)]) -> Result<Response, Failed> {
-        self.send(&Request { headers, ..Request::get(path) }, WATCH_TIMEOUT).await
+    pub async fn watch(&self, path: &str) -> Result<Response, Failed> {
+        self.send(&Request::get(path), WATCH_TIMEOUT).await
     }
 
     /// Asks for a WebSocket with one of these subprotocols, as the administrator.
@@ -121,7 +120,7 @@ impl Client {
         if request.body.is_some() {
             headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
-        if let Some(auth) = request.auth.filter(|auth| *auth != "none") {
+        if let Some(auth) = request.auth {
             headers.insert(AUTHORIZATION, HeaderValue::from_str(auth)?);
         }
         for (name, value) in request.headers {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use futures::TryStreamExt;
 use live_test::Failed;
-use regex::Regex;
 use reqwest::Response;
 use reqwest::header::{CONTENT_TYPE, HeaderMap};
 use serde_json::{Value, json};
@@ -35,7 +34,8 @@ fn read(file: &Path) -> Result<Value, Failed> {
 pub async fn differences(client: &Client, file: &Path) -> Result<Vec<String>, Failed> {
     let recording = read(file)?;
     let namespace = format!("g-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
-    let variables = Variables::new(&namespace, &ready_nodes(client).await?, names_nodes(&recording)?)?;
+    let node = if recording.to_string().contains("{node1}") { first_ready_node(client).await? } else { None };
+    let variables = Variables::new(&namespace, node.as_deref())?;
     let mut replay = Replay { client, variables, matcher: Matcher::new()?, differences: Vec::new() };
     replay.make_namespace(&namespace).await?;
     let outcome = replay.steps(&recording).await;
@@ -50,30 +50,11 @@ pub async fn differences(client: &Client, file: &Path) -> Result<Vec<String>, Fa
     Ok(replay.differences)
 }
 
-/// Whether the recording's requests refer to specific nodes, such as `{node1}`. Only then must the responses name the
-/// same nodes as in the recording.
-fn names_nodes(recording: &Value) -> Result<bool, Failed> {
-    let pattern = Regex::new(r"\{node\d\}")?;
-    let steps = recording["steps"].as_array().into_iter().flatten();
-    Ok(steps.into_iter().any(|step| {
-        let mut step = step.clone();
-        step.as_object_mut().map(|map| map.shift_remove("expect"));
-        pattern.is_match(&step.to_string())
-    }))
-}
-
-async fn ready_nodes(client: &Client) -> Result<Vec<String>, Failed> {
+async fn first_ready_node(client: &Client) -> Result<Option<String>, Failed> {
     let nodes = client.get("/api/v1/nodes").await?.body;
     let ready = |node: &&Value| resolve(node, "/status/conditions/[type=Ready]/status") == Some(json!("True"));
-    let mut names: Vec<String> = nodes["items"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter(ready)
-        .map(|node| plain(&node["metadata"]["name"]))
-        .collect();
-    names.sort();
-    Ok(names)
+    let nodes = nodes["items"].as_array().into_iter().flatten();
+    Ok(nodes.filter(ready).map(|node| plain(&node["metadata"]["name"])).min())
 }
 
 struct Replay<'a> {
@@ -117,11 +98,7 @@ impl Replay<'_> {
 
     async fn call(&self, step: &Value) -> Result<Answer, Failed> {
         let headers = self.headers(&step["headers"]);
-        let body = match (step.get("raw"), step.get("body")) {
-            (Some(raw), _) => raw.as_str().map(str::to_owned),
-            (None, Some(body)) => Some(self.variables.fill_value(body).to_string()),
-            (None, None) => None,
-        };
+        let body = step.get("body").map(|body| self.variables.fill_value(body).to_string());
         let path = self.variables.fill(step["path"].as_str().unwrap_or_default());
         let auth = step["auth"].as_str().map(|auth| self.variables.fill(auth));
         let method = step["method"].as_str().unwrap_or("GET");
@@ -187,32 +164,31 @@ impl Replay<'_> {
         self.variables.strip(&kept)
     }
 
-    async fn wait(&mut self, wait: &Value) -> Result<Vec<String>, Failed> {
+    async fn wait(&self, wait: &Value) -> Result<Vec<String>, Failed> {
         if let Some(seconds) = wait["for_s"].as_f64() {
             // The recording shows that nothing happens in this time.
             sleep(Duration::from_secs_f64(seconds)).await;
             return Ok(Vec::new());
         }
         let path = self.variables.fill(wait["path"].as_str().unwrap_or_default());
-        let body = self.wait_for(&path, &list(&wait["until"]), deadline(wait)).await?;
-        self.save(&wait["save"], &body);
+        self.wait_for(&path, &list(&wait["until"]), deadline(wait)).await?;
         Ok(Vec::new())
     }
 
     /// Polls until the conditions hold. The object is also watched, in case it meets the conditions between two polls
     /// and is then deleted.
-    async fn wait_for(&self, path: &str, until: &[Value], deadline: Instant) -> Result<Value, Failed> {
+    async fn wait_for(&self, path: &str, until: &[Value], deadline: Instant) -> Result<(), Failed> {
         let mut changes = match watch_of(path) {
-            Some(watch) => Some(lines_of(self.client.watch(&watch, &[]).await?)),
+            Some(watch) => Some(lines_of(self.client.watch(&watch).await?)),
             None => None,
         };
-        let mut met_meanwhile = None;
+        let mut met_meanwhile = false;
         loop {
             let next_look = Instant::now() + POLL;
             let answer = self.client.get(path).await?;
             let unmet = self.unmet(until, &answer)?;
             if unmet.is_empty() {
-                return Ok(answer.body);
+                return Ok(());
             }
             while let Some(lines) = &mut changes
                 && let Ok(Ok(Some(line))) = timeout_at(next_look, lines.next_line()).await
@@ -222,13 +198,11 @@ impl Replay<'_> {
                 let body = event.remove("object").unwrap_or_default();
                 let seen = Answer { status: 200, headers: HeaderMap::new(), body };
                 if self.unmet(until, &seen)?.is_empty() {
-                    met_meanwhile = Some(seen.body);
+                    met_meanwhile = true;
                 }
             }
-            if answer.status == 404
-                && let Some(body) = met_meanwhile
-            {
-                return Ok(body);
+            if answer.status == 404 && met_meanwhile {
+                return Ok(());
             }
             self.still_time(deadline, &unmet, &answer.body)?;
             sleep_until(next_look).await;
@@ -258,37 +232,32 @@ impl Replay<'_> {
         let watch = &step["watch"];
         let deadline = deadline(watch);
         let path = self.variables.fill(watch["path"].as_str().unwrap_or_default());
-        let response = self.client.watch(&path, &self.headers(&watch["headers"])).await?;
+        let until = watch["until"].as_str().map(|until| self.variables.fill(until));
+        let response = self.client.watch(&path).await?;
         let status = response.status().as_u16();
-        if status != 200 {
-            let body: Value = serde_json::from_slice(&response.bytes().await?)?;
-            let found = json!({"status": status, "body": self.variables.strip(&body)});
-            return Ok(self.matcher.differences(&step["expect"], &found));
+        if step["expect"]["status"] != status {
+            return Err(format!("the watch was answered with {status}: {}", response.text().await?).into());
         }
         let mut lines = lines_of(response);
         let mut events: Vec<Value> = Vec::new();
-        let mut done = false;
-        while !done {
+        loop {
             let Ok(line) = timeout_at(deadline, lines.next_line()).await else {
                 let seen = truncate(json!(events).to_string(), 3000);
                 return Err(format!("the watch timed out after {seen}").into());
             };
             let Some(line) = line? else { break };
             let event: Value = serde_json::from_str(&line)?;
-            self.save(&watch["save"], &event);
-            let until = watch["until"].as_str().map(|until| self.variables.fill(until));
-            done = until.is_some_and(|until| holds(&until, 200, &event) == Ok(true));
             let shaped = self.shaped(watch, &event);
-            if watch.get("pick").is_none() || events.last() != Some(&shaped) {
+            if events.last() != Some(&shaped) {
                 events.push(shaped);
             }
-            done |= watch["count"].as_u64() == Some(events.len() as u64);
+            if let Some(until) = &until
+                && holds(until, status, &event)?
+            {
+                break;
+            }
         }
-        let mut wanted = step["expect"].clone();
-        let expected = wanted.as_object_mut().and_then(|map| map.shift_remove("events")).unwrap_or_else(|| json!([]));
-        let mut differences = self.matcher.differences(&wanted, &json!({"status": status}));
-        differences.extend(self.matcher.events(&list(&expected), &events, watch["match"] == "subsequence"));
-        Ok(differences)
+        Ok(self.matcher.events(&list(&step["expect"]["events"]), &events))
     }
 
     async fn exec(&mut self, step: &Value) -> Result<Vec<String>, Failed> {

@@ -31,16 +31,14 @@ fn conditions_compare_what_pointers_reach() {
         ("code == 200", true),
         ("code == 404", false),
         ("/status/conditions/# >= 2", true),
-        ("/status/conditions/# <= 1", false),
+        ("/status/conditions/# >= 3", false),
         ("/status/conditions/[type=A]/status == \"True\"", true),
-        ("/status/conditions/[type=A]/status == True", true),
         ("/status/conditions/[type=A]/status != \"True\"", false),
         ("/metadata/labels exists", true),
         ("/metadata/name exists", false),
-        ("/metadata/name absent", true),
         ("/metadata/name >= 1", false),
     ] {
-        assert_eq!(holds(condition, 200, &pod()), Ok(expected), "{condition}");
+        assert_eq!(holds(condition, 200, &pod()).ok(), Some(expected), "{condition}");
     }
     assert!(holds("/metadata", 200, &pod()).is_err());
 }

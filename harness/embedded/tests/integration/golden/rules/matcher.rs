@@ -6,7 +6,7 @@ use regex::Regex;
 use serde_json::Value;
 
 /// The kinds of placeholders, such as `<uid>`, each with the regular expression for its values.
-const KINDS: [(&str, &str); 18] = [
+const KINDS: [(&str, &str); 12] = [
     ("uid", "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}"),
     ("hash", "[a-z0-9]{1,12}"),
     ("suffix", "[a-z0-9]{5}"),
@@ -14,24 +14,18 @@ const KINDS: [(&str, &str); 18] = [
     ("rv", r"\d+"),
     ("time", r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"),
     ("microtime", r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"),
-    ("nanotime", r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z"),
     ("node", "[a-z0-9][-a-z0-9.]*"),
     ("hex", "[0-9a-f]+"),
     ("containerid", r"\S+://\S+"),
     ("imageid", r"\S+"),
     ("image", r"\S+"),
-    ("nodeport", r"3[0-2]\d{3}"),
-    ("continue", r"\S+"),
-    ("unixminutes", r"\d{8}"),
-    ("duration", "[0-9.]+(?:ms|m|s|h|µs)[0-9.ms]*"),
-    ("any", r"[\s\S]*"),
 ];
 /// For these kinds, a placeholder must match the same value throughout a file.
 const FILE_WIDE: [&str; 3] = ["uid", "hash", "suffix"];
-/// For these kinds, a placeholder must match the same value within one object.
+/// For these kinds, a placeholder must match the same value within one answer or watch event.
 const OBJECT_WIDE: [&str; 1] = ["ip"];
 /// The names of lists whose order Kubernetes does not guarantee.
-const UNORDERED: [&str; 3] = ["conditions", "endpoints", "hostIPs"];
+const UNORDERED: [&str; 2] = ["conditions", "hostIPs"];
 
 /// The value that each placeholder has matched, keyed by the placeholder's kind and number, as in `<uid:2>`.
 type Bindings = BTreeMap<(String, String), String>;
@@ -54,14 +48,11 @@ impl Matcher {
         self.compare(wanted, found, "", &mut Bindings::new())
     }
 
-    /// Compares watch events in order. With `subsequence`, other events may occur between the expected ones.
+    /// Compares watch events in order. Other events may occur between the expected ones.
     ///
-    /// With `subsequence`, a MODIFIED event that equals an earlier expected event may also be missing. The number of
-    /// such events varies between runs, because it depends on how many changes a controller sees at once.
-    pub fn events(&mut self, wanted: &[Value], found: &[Value], subsequence: bool) -> Vec<String> {
-        if !subsequence {
-            return self.lists(wanted, found, "/events", &mut Bindings::new(), false, true);
-        }
+    /// A MODIFIED event that equals an earlier expected event may be missing. The number of such events varies between
+    /// runs, because it depends on how many changes a controller sees at once.
+    pub fn events(&mut self, wanted: &[Value], found: &[Value]) -> Vec<String> {
         let mut rest = found.iter();
         for (index, event) in wanted.iter().enumerate() {
             if event["type"] == "MODIFIED" && wanted[..index].contains(event) {
@@ -93,16 +84,16 @@ impl Matcher {
             (Value::Array(wanted), Value::Array(found)) => {
                 let name = path.rsplit('/').next().unwrap_or_default();
                 let free = UNORDERED.contains(&name) || (name == "items" && sorted_by_generated_names(wanted));
-                self.lists(wanted, found, path, object, free, name == "items")
+                self.lists(wanted, found, path, object, free)
             }
-            (Value::String(text), _) if self.texts(text, found, object) => Vec::new(),
+            (Value::String(wanted), Value::String(found)) if self.texts(wanted, found, object) => Vec::new(),
             _ if wanted == found => Vec::new(),
             _ => vec![format!("{path}: expected {}, got {}", short(wanted), short(found))],
         }
     }
 
     /// Compares two lists element by element. With `free`, the order does not matter, and each expected element is
-    /// compared with its best match. With `own_objects`, each element has its own placeholder bindings.
+    /// compared with its best match.
     fn lists(
         &mut self,
         wanted: &[Value],
@@ -110,7 +101,6 @@ impl Matcher {
         path: &str,
         object: &mut Bindings,
         free: bool,
-        own_objects: bool,
     ) -> Vec<String> {
         let mut differences = Vec::new();
         if wanted.len() != found.len() {
@@ -122,9 +112,7 @@ impl Matcher {
             candidates.sort_by_key(|at| *at != index);
             let mut best: Option<(usize, Vec<String>)> = None;
             for at in candidates {
-                let mut fresh = Bindings::new();
-                let scope = if own_objects { &mut fresh } else { &mut *object };
-                let attempt = self.attempt(element, &found[at], &format!("{path}/{index}"), scope);
+                let attempt = self.attempt(element, &found[at], &format!("{path}/{index}"), object);
                 let fits = attempt.is_empty();
                 if best.as_ref().is_none_or(|(_, best)| attempt.len() < best.len()) {
                     best = Some((at, attempt));
@@ -155,7 +143,7 @@ impl Matcher {
         differences
     }
 
-    fn texts(&mut self, wanted: &str, found: &Value, object: &mut Bindings) -> bool {
+    fn texts(&mut self, wanted: &str, found: &str, object: &mut Bindings) -> bool {
         let mut pattern = String::from("^");
         let mut placeholders = Vec::new();
         let mut end = 0;
@@ -168,20 +156,13 @@ impl Matcher {
             placeholders.push((capture[1].to_owned(), number.to_owned()));
             end = whole.end();
         }
-        let found = match found {
-            Value::String(found) => found.clone(),
-            Value::Number(number) if placeholders.len() == 1 && pattern.starts_with("^(") && end == wanted.len() => {
-                number.to_string()
-            }
-            _ => return false,
-        };
         if placeholders.is_empty() {
             return wanted == found;
         }
         pattern.push_str(&regex::escape(&wanted[end..]));
         pattern.push('$');
         let Ok(pattern) = Regex::new(&pattern) else { return false };
-        let Some(captures) = pattern.captures(&found) else { return false };
+        let Some(captures) = pattern.captures(found) else { return false };
         let values = captures.iter().skip(1).flatten().map(|value| value.as_str().to_owned());
         placeholders.into_iter().zip(values).all(|(placeholder, value)| self.bind(placeholder, value, object))
     }

@@ -3,6 +3,7 @@
 //! `[k=v]` selects the first element of a list whose field `k` is `v`. `#` is the length of a list. `*` selects every
 //! element, and is valid only in pointers that may refer to several values.
 
+use live_test::Failed;
 use serde_json::Value;
 
 /// The segments of a pointer, unescaped.
@@ -16,7 +17,6 @@ pub fn resolve(value: &Value, pointer: &str) -> Option<Value> {
     for segment in segments(pointer) {
         let next = match (&at, segment.as_str()) {
             (Value::Array(items), "#") => Some(items.len().into()),
-            (Value::Object(map), "#") => Some(map.len().into()),
             (Value::Array(items), segment) => {
                 items.iter().enumerate().find(|(i, e)| selects(segment, *i, e)).map(|(_, e)| e.clone())
             }
@@ -69,27 +69,25 @@ pub fn visit(value: &mut Value, segments: &[String], edit: &mut dyn FnMut(&mut V
     }
 }
 
-/// Evaluates a condition on a response. A condition has the form `<pointer> ==|!=|>=|<= <json>` or
-/// `<pointer> exists|absent`. The word `code` in place of the pointer means the HTTP status. Fails if the condition
-/// cannot be parsed.
-pub fn holds(condition: &str, status: u16, body: &Value) -> Result<bool, String> {
+/// Evaluates a condition on a response. A condition has the form `<pointer> ==|!=|>= <json>` or `<pointer> exists`.
+/// The word `code` in place of the pointer means the HTTP status. Fails if the condition cannot be parsed.
+pub fn holds(condition: &str, status: u16, body: &Value) -> Result<bool, Failed> {
     let malformed = || format!("{condition:?} is no condition");
     // A pointer may contain spaces inside `[k=v]`, so search for the first operator instead of splitting at spaces.
-    let operators = [" == ", " != ", " >= ", " <= ", " exists", " absent"];
+    let operators = [" == ", " != ", " >= ", " exists"];
     let found = operators.iter().filter_map(|operator| Some((condition.find(operator)?, *operator))).min();
     let (at, operator) = found.ok_or_else(malformed)?;
     let pointer = &condition[..at];
-    let wanted = condition[at + operator.len()..].trim();
     let have = if pointer == "code" { Some(status.into()) } else { resolve(body, pointer) };
-    let wanted: Value = serde_json::from_str(wanted).unwrap_or_else(|_| wanted.into());
+    if operator == " exists" {
+        return Ok(have.is_some());
+    }
+    let wanted: Value = serde_json::from_str(&condition[at + operator.len()..]).map_err(|_| malformed())?;
     Ok(match operator.trim() {
-        "exists" => have.is_some(),
-        "absent" => have.is_none(),
         "==" => have == Some(wanted),
         "!=" => have != Some(wanted),
-        order => match (have.as_ref().and_then(Value::as_f64), wanted.as_f64()) {
-            (Some(have), Some(wanted)) if order == ">=" => have >= wanted,
-            (Some(have), Some(wanted)) => have <= wanted,
+        _ => match (have.as_ref().and_then(Value::as_f64), wanted.as_f64()) {
+            (Some(have), Some(wanted)) => have >= wanted,
             _ => false,
         },
     })

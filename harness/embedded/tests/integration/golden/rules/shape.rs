@@ -2,18 +2,12 @@
 
 use serde_json::{Map, Value, json};
 
-use super::pointer::{plain, resolve, segments, selects, visit};
+use super::pointer::{segments, selects, visit};
 
-/// Applies `only`, `pick` and `mask` of a step to an answer. `managedFields` are dropped unless the step keeps them.
+/// Applies `pick` and `mask` of a step to an answer, and drops its `managedFields`.
 pub fn shape(step: &Value, answer: &Value) -> Value {
     let mut shaped = answer.clone();
-    if step["keep_managed_fields"] != true {
-        drop_managed_fields(&mut shaped);
-    }
-    for (pointer, rule) in step["only"].as_object().into_iter().flatten() {
-        let rule = rule.as_array().map_or(&[][..], Vec::as_slice);
-        visit(&mut shaped, &segments(pointer), &mut |found| keep_only(found, rule));
-    }
+    drop_managed_fields(&mut shaped);
     if let Some(picked) = step["pick"].as_array() {
         let picked: Vec<Vec<String>> = picked.iter().filter_map(Value::as_str).map(segments).collect();
         let picked: Vec<&[String]> = picked.iter().map(Vec::as_slice).collect();
@@ -32,19 +26,6 @@ fn drop_managed_fields(value: &mut Value) {
             map.values_mut().for_each(drop_managed_fields);
         }
         Value::Array(items) => items.iter_mut().for_each(drop_managed_fields),
-        _ => {}
-    }
-}
-
-/// Filters a value in place. For an object, `rule` lists the keys to keep. For a list, `rule` is a pointer followed by
-/// allowed values, and an element is kept if it has one of these values at that pointer.
-fn keep_only(found: &mut Value, rule: &[Value]) {
-    match found {
-        Value::Object(map) => map.retain(|key, _| rule.iter().any(|kept| kept == key)),
-        Value::Array(items) => {
-            let Some((pointer, allowed)) = rule.split_first() else { return };
-            items.retain(|item| resolve(item, &plain(pointer)).is_some_and(|value| allowed.contains(&value)));
-        }
         _ => {}
     }
 }

@@ -9,27 +9,22 @@ use serde_json::Value;
 pub struct Variables {
     values: BTreeMap<String, String>,
     namespace: String,
-    /// For each node, a pattern that matches its name, and its variable. Empty unless the recording refers to specific
-    /// nodes.
-    nodes: Vec<(Regex, String)>,
+    /// A pattern that matches the name of `{node1}`, if the recording refers to that node.
+    node: Option<Regex>,
     name: Regex,
 }
 
 impl Variables {
-    /// `nodes` become `{node1}`, `{node2}` and so on. Set `pin_nodes` if the recording's requests refer to specific
-    /// nodes. Otherwise, node names in responses are matched by a placeholder.
-    pub fn new(namespace: &str, nodes: &[String], pin_nodes: bool) -> Result<Self, regex::Error> {
+    /// `node` becomes `{node1}`. Without it, node names in responses are matched by a placeholder.
+    pub fn new(namespace: &str, node: Option<&str>) -> Result<Self, regex::Error> {
         let mut values = BTreeMap::from([("ns".to_owned(), namespace.to_owned())]);
-        let mut pinned = Vec::new();
-        for (node, number) in nodes.iter().zip(1..) {
-            values.insert(format!("node{number}"), node.clone());
-            if pin_nodes {
-                // Do not match a node's name inside a longer name.
-                let pattern = format!(r"(^|[^-\w.]){}($|[^-\w])", regex::escape(node));
-                pinned.push((Regex::new(&pattern)?, format!("{{node{number}}}")));
-            }
+        let mut pattern = None;
+        if let Some(node) = node {
+            values.insert("node1".to_owned(), node.to_owned());
+            // Do not match the node's name inside a longer name.
+            pattern = Some(Regex::new(&format!(r"(^|[^-\w.]){}($|[^-\w])", regex::escape(node)))?);
         }
-        Ok(Self { values, namespace: namespace.to_owned(), nodes: pinned, name: Regex::new(r"\{([a-z]\w*)\}")? })
+        Ok(Self { values, namespace: namespace.to_owned(), node: pattern, name: Regex::new(r"\{([a-z]\w*)\}")? })
     }
 
     pub fn save(&mut self, name: &str, value: String) {
@@ -46,15 +41,14 @@ impl Variables {
         map_texts(value, &|text| self.fill(text))
     }
 
-    /// Replaces the namespace's name with `{ns}`. If the recording refers to specific nodes, also replaces their names
-    /// with `{node1}`, `{node2}` and so on.
+    /// Replaces the namespace's name with `{ns}`, and the node's name with `{node1}`.
     pub fn strip(&self, value: &Value) -> Value {
         map_texts(value, &|text| {
             let mut text = text.replace(&self.namespace, "{ns}");
-            for (node, variable) in &self.nodes {
+            if let Some(node) = &self.node {
                 // Repeat the replacement: two adjacent names share a delimiter, so one pass may miss the second name.
                 while node.is_match(&text) {
-                    text = node.replace_all(&text, format!("${{1}}{variable}${{2}}").as_str()).into_owned();
+                    text = node.replace_all(&text, "${1}{node1}${2}").into_owned();
                 }
             }
             text
