@@ -1,6 +1,8 @@
 //! Creates Jobs from a CronJob's template, like `kubectl create job --from`, and reruns Jobs.
 
 use crate::access::{Access, RUN_LABEL, WithApiContext, unless_missing};
+use crate::not_yet;
+use crate::poll::NotYet;
 use crate::view::Snapshot;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -162,15 +164,15 @@ pub struct Ended {
 ///
 /// # Errors
 /// The Job has not finished; the error describes its current state.
-pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, String> {
-    let job = crate::ready::find(&snapshot.jobs, (namespace, name)).ok_or("it is not there")?;
+pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, NotYet> {
+    let job = crate::ready::find(&snapshot.jobs, (namespace, name)).ok_or_else(|| not_yet!("it is not there"))?;
     let status = json!(job.status);
     let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
     let end =
         conditions.iter().find(|c| matches!(c["type"].as_str(), Some("Complete" | "Failed")) && c["status"] == "True");
     let Some(end) = end else {
         let count = |what: &str| status[what].as_i64().unwrap_or(0);
-        return Err(format!("{} active, {} failed", count("active"), count("failed")));
+        return Err(not_yet!("{} active, {} failed", count("active"), count("failed")));
     };
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let reason = [text(&end["reason"]), text(&end["message"])].join(" ");
@@ -284,7 +286,7 @@ mod tests {
             Snapshot { jobs: vec![Arc::new(serde_json::from_value(job).unwrap())], ..Snapshot::default() }
         };
         let condition = |kind: &str| json!([{"type": kind, "status": "True", "reason": "R", "message": "m"}]);
-        assert_eq!(ended(&job(json!([])), "ns", "j"), Err("0 active, 1 failed".to_owned()));
+        assert_eq!(ended(&job(json!([])), "ns", "j"), Err(not_yet!("0 active, 1 failed")));
         assert!(ended(&job(condition("Complete")), "ns", "j").unwrap().succeeded);
         let failed = ended(&job(condition("Failed")), "ns", "j").unwrap();
         assert_eq!((failed.succeeded, failed.why.as_str()), (false, "R m"));

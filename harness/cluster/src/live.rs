@@ -1,11 +1,11 @@
 //! A deployment while it runs: its model, its objects and its cluster. Stores and faults need nothing else of a run.
 
-use crate::poll::{TimedOut, poll_until};
+use crate::poll::{NotYet, TimedOut, poll_until};
 use crate::progress::Progress;
 use crate::ready::{is_ready, pod_problem};
 use crate::startup::WorkloadRef;
 use crate::view::{Snapshot, View};
-use crate::{Access, Cluster};
+use crate::{Access, Cluster, not_yet};
 use futures::future::BoxFuture;
 use gauntlet_findings::Error;
 use gauntlet_manifests::endpoint::Endpoint;
@@ -118,9 +118,9 @@ impl LiveContext {
     /// # Errors
     /// `within` elapsed; the error says why the pod is not ready.
     pub async fn wait_for_pod(&self, namespace: &str, name: &str, within: Duration) -> Result<(), Error> {
-        let is_up = |snapshot: &Snapshot| -> Result<(), String> {
-            let pod = snapshot.pod(namespace, name).ok_or("it does not exist")?;
-            if is_ready(pod) { Ok(()) } else { Err(pod_problem(pod).unwrap_or_default()) }
+        let is_up = |snapshot: &Snapshot| -> Result<(), NotYet> {
+            let pod = snapshot.pod(namespace, name).ok_or_else(|| not_yet!("it does not exist"))?;
+            if is_ready(pod) { Ok(()) } else { Err(NotYet(pod_problem(pod).unwrap_or_default())) }
         };
         self.view().until(&format!("{name} to run"), within, self.progress(), is_up).await
     }

@@ -4,7 +4,7 @@ use crate::access::Access;
 use crate::agent_pod::AGENT_LABEL;
 use crate::apply::{self, NotApplied, Refusal};
 use crate::limit_range;
-use crate::poll::poll_until;
+use crate::poll::{NotYet, poll_until};
 use crate::progress::Progress;
 use gauntlet_findings::Error;
 use parking_lot::Mutex;
@@ -59,14 +59,14 @@ async fn attempt(
     run: &str,
     pending: &Mutex<Vec<Value>>,
     among_others: bool,
-) -> Result<Result<(), Error>, String> {
+) -> Result<Result<(), Error>, NotYet> {
     let pods: Vec<Value> = pending.lock().clone();
     match apply::apply_in(access, run, pods, among_others).await {
         Ok(_) => Ok(Ok(())),
         Err(NotApplied::Refused { refusals, .. }) if only_lack_room(&refusals) => {
             let is_refused = |pod: &Value| refusals.iter().any(|refusal| refusal.object == apply::name_of(pod));
             pending.lock().retain(is_refused);
-            Err(refusals.first().map(|refusal| refusal.message.clone()).unwrap_or_default())
+            Err(NotYet(refusals.first().map(|refusal| refusal.message.clone()).unwrap_or_default()))
         }
         Err(error @ NotApplied::Refused { .. }) => Ok(Err(Error::from(error).hint(format!(
             "if an admission policy or webhook refuses them, exempt pods with the label {AGENT_LABEL}"

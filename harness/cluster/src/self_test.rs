@@ -3,10 +3,11 @@
 
 use crate::agent_pod::{self, AGENT_LABEL};
 use crate::images::PROGRAM;
+use crate::poll::NotYet;
 use crate::progress::Progress;
 use crate::provider::Cluster;
 use crate::view::{Snapshot, View};
-use crate::{apply, ready, runtime_error};
+use crate::{apply, not_yet, ready, runtime_error};
 use gauntlet_findings::Error;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -62,13 +63,13 @@ pub async fn run(cluster: &dyn Cluster, view: &View, volume: Volume, progress: &
 
 /// Returns `Ok` with the test's result once the pod has finished. Until then, returns `Err` with a description of the
 /// pod's state.
-fn outcome(snapshot: &Snapshot) -> Result<Result<(), Error>, String> {
-    let pod = ready::find(&snapshot.pods, (NAMESPACE, NAME)).ok_or("its pod does not exist")?;
+fn outcome(snapshot: &Snapshot) -> Result<Result<(), Error>, NotYet> {
+    let pod = ready::find(&snapshot.pods, (NAMESPACE, NAME)).ok_or_else(|| not_yet!("its pod does not exist"))?;
     if let Some(error) = runtime_error::of_node(pod) {
         return Ok(Err(error));
     }
     let Some(end) = ready::terminations(pod, CONTAINER).next() else {
-        return Err(ready::pod_problem(pod).unwrap_or_else(|| "its pod runs".to_owned()));
+        return Err(NotYet(ready::pod_problem(pod).unwrap_or_else(|| "its pod runs".to_owned())));
     };
     if end.exit_code == 0 {
         return Ok(Ok(()));
@@ -77,9 +78,9 @@ fn outcome(snapshot: &Snapshot) -> Result<Result<(), Error>, String> {
     Ok(Err(Error::harness(format!("its pod exited with code {}: {}", end.exit_code, why.trim()))))
 }
 
-fn removal(snapshot: &Snapshot) -> Result<(), String> {
+fn removal(snapshot: &Snapshot) -> Result<(), NotYet> {
     match ready::find(&snapshot.pods, (NAMESPACE, NAME)) {
-        Some(_) => Err("its pod still exists".to_owned()),
+        Some(_) => Err(not_yet!("its pod still exists")),
         None => Ok(()),
     }
 }
@@ -142,7 +143,7 @@ mod tests {
     use super::*;
     use std::sync::Arc;
 
-    fn outcome_in(state: Value) -> Result<Result<(), Error>, String> {
+    fn outcome_in(state: Value) -> Result<Result<(), Error>, NotYet> {
         let status = json!({"containerStatuses": [{"name": CONTAINER, "state": state}]});
         let pod = serde_json::from_value(object("v1", "Pod", json!({"status": status}))).unwrap();
         outcome(&Snapshot { pods: vec![Arc::new(pod)], ..Snapshot::default() })

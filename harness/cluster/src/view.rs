@@ -1,7 +1,7 @@
 //! A watch cache of a cluster's objects, with functions that wait for conditions on those objects.
 
 use crate::access::{Access, error_message};
-use crate::poll::TimedOut;
+use crate::poll::{NotYet, TimedOut};
 use crate::progress::{Progress, Waiting};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -150,7 +150,7 @@ impl View {
         what: &str,
         deadline: Duration,
         progress: &dyn Progress,
-        condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
+        condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
     ) -> Result<T, Error> {
         self.wait_for(what, deadline, progress, condition).await.map_err(|late| Error::harness(late.to_string()))
     }
@@ -165,14 +165,14 @@ impl View {
         what: &str,
         deadline: Duration,
         progress: &dyn Progress,
-        mut condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
-    ) -> Result<T, TimedOut<String>> {
+        mut condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
+    ) -> Result<T, TimedOut<NotYet>> {
         let mut waiting = Waiting::start(what, deadline, progress);
         let mut value = None;
         let mut is_met = |snapshot: &Snapshot| condition(snapshot).map(|found| value = Some(found));
         self.watch_until(&mut waiting, deadline, &mut is_met).await;
         value.ok_or_else(|| {
-            let last_seen = waiting.last_seen().to_owned();
+            let last_seen = NotYet(waiting.last_seen().to_owned());
             TimedOut::new(&waiting, last_seen)
         })
     }
@@ -182,7 +182,7 @@ impl View {
         &'a self,
         waiting: &'a mut Waiting<'_>,
         deadline: Duration,
-        is_met: &'a mut (dyn FnMut(&Snapshot) -> Result<(), String> + Send),
+        is_met: &'a mut (dyn FnMut(&Snapshot) -> Result<(), NotYet> + Send),
     ) -> BoxFuture<'a, ()> {
         let work = async move {
             let mut changes = self.changes();
@@ -192,7 +192,7 @@ impl View {
                     changes.mark_unchanged();
                     match is_met(&self.snapshot()) {
                         Ok(()) => return,
-                        Err(lacking) => waiting.seen(&lacking),
+                        Err(NotYet(lacking)) => waiting.seen(&lacking),
                     }
                     // `changed` cannot fail, because the view's watches hold the sender. A timeout just causes the next
                     // evaluation.

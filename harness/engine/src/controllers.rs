@@ -8,7 +8,7 @@ use gauntlet_cluster::apply::{self, name_of};
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::startup::{Search, WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Progress, images, ready};
+use gauntlet_cluster::{Progress, images, not_yet, ready};
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::workload::Workload;
@@ -235,7 +235,7 @@ impl Controllers<'_> {
         for job in transient_workloads(objects).into_iter().filter(|workload| failures(workload, &before) > 0) {
             let allowed = failures(&job, &before).max(CHANCE_FAILURES);
             let fails = |now: &Snapshot| match job.is_pending(now) {
-                true if !job.has_failed(now) && failures(&job, now) <= allowed => Err("it is retried".to_owned()),
+                true if !job.has_failed(now) && failures(&job, now) <= allowed => Err(not_yet!("it is retried")),
                 is_pending => Ok(is_pending),
             };
             let processors = Processors::from_cluster(self.start.cluster);

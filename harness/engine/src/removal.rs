@@ -6,7 +6,7 @@ use gauntlet_cluster::apply::{api_among, name_of};
 use gauntlet_cluster::poll::{Pace, poll_with};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Access, Progress};
+use gauntlet_cluster::{Access, Progress, not_yet};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -60,7 +60,7 @@ pub async fn restart(start: Start<'_>, workloads: &[Value], progress: &dyn Progr
     delete_pods(start.cluster.access(), &old).await?;
     let are_gone = |snapshot: &Snapshot| {
         let left = snapshot.pods.iter().find(|pod| old.iter().any(|old| old.metadata.uid == pod.metadata.uid));
-        left.map_or(Ok(()), |pod| Err(format!("{} still exists", pod.name_any())))
+        left.map_or(Ok(()), |pod| Err(not_yet!("{} still exists", pod.name_any())))
     };
     start.view.until("the end of old pods", GONE_WITHIN, progress, are_gone).await
 }

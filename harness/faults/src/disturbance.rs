@@ -36,10 +36,9 @@ impl FaultContext {
         &self,
         what: &str,
         within: Duration,
-        mut condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
-    ) -> Result<T, TimedOut<String>> {
-        let look = |snapshot: &Snapshot| condition(snapshot).map_err(|NotYet(seen)| seen);
-        self.view.wait_for(what, within, self.progress.as_ref(), look).await
+        condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
+    ) -> Result<T, TimedOut<NotYet>> {
+        self.view.wait_for(what, within, self.progress.as_ref(), condition).await
     }
 
     /// As [`Self::watch`], with `shown` as the proof.

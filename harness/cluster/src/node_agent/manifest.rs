@@ -2,6 +2,8 @@
 
 use crate::access::RUN_LABEL;
 use crate::images::PROGRAM;
+use crate::not_yet;
+use crate::poll::NotYet;
 use k8s_openapi::api::apps::v1::DaemonSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -73,7 +75,7 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
 ///
 /// # Errors
 /// Not all agents are ready; the error says how many are.
-pub fn all_run(set: &DaemonSet) -> Result<(), String> {
+pub fn all_run(set: &DaemonSet) -> Result<(), NotYet> {
     let status = set.status.clone().unwrap_or_default();
     let is_current = status.observed_generation == set.metadata.generation;
     let ready = status.number_ready;
@@ -81,7 +83,7 @@ pub fn all_run(set: &DaemonSet) -> Result<(), String> {
     if is_current && wanted > 0 && ready == wanted {
         return Ok(());
     }
-    Err(format!("{ready} of {wanted} run"))
+    Err(not_yet!("{ready} of {wanted} run"))
 }
 
 #[cfg(test)]
@@ -109,7 +111,7 @@ mod tests {
             .unwrap()
         };
         assert!(all_run(&set(2, 3, 3)).is_ok());
-        assert_eq!(all_run(&set(2, 3, 2)), Err("2 of 3 run".to_owned()));
+        assert_eq!(all_run(&set(2, 3, 2)), Err(not_yet!("2 of 3 run")));
         assert!(all_run(&set(1, 3, 3)).is_err());
         assert!(all_run(&set(2, 0, 0)).is_err());
     }

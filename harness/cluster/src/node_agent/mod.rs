@@ -16,7 +16,7 @@ use crate::progress::Logged;
 use crate::provider::beyond_api::{Containers, ProcessAction, ProcessRequest, ProcessState, Traffic};
 use crate::traffic::{Counters, DialOutcome, TrafficFault};
 use crate::view::{Snapshot, View};
-use crate::{apply, ready};
+use crate::{apply, not_yet, ready};
 use answers::{process_state, unexpected, was_in_effect, was_kept_down};
 use async_trait::async_trait;
 use futures::future::join_all;
@@ -106,10 +106,11 @@ impl NodeAgents {
         let inner = &agents.inner;
         let all_agents_run = |snapshot: &Snapshot| {
             let set = snapshot.daemon_sets.iter().find(|set| set.namespace().as_ref() == Some(&inner.namespace));
-            manifest::all_run(set.map(Arc::as_ref).ok_or("they are not seen yet")?).map_err(|ready_count| {
+            let set = set.ok_or_else(|| not_yet!("they are not seen yet"))?;
+            manifest::all_run(set).map_err(|ready_count| {
                 let agent_pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&inner.namespace));
                 let errors: Vec<String> = agent_pods.filter_map(|pod| ready::pod_problem(pod)).collect();
-                if errors.is_empty() { ready_count } else { format!("{ready_count}; {}", errors.join("; ")) }
+                if errors.is_empty() { ready_count } else { not_yet!("{ready_count}; {}", errors.join("; ")) }
             })
         };
         inner.view.until("the agents on the nodes to run", within, &Logged, all_agents_run).await?;
@@ -297,7 +298,7 @@ impl Inner {
     /// Waits until the pod is scheduled, and returns the name of its node and the pod's UID.
     async fn await_node_and_uid(&self, namespace: &str, name: &str) -> Result<(String, String), Error> {
         let what = format!("{namespace}/{name} to be on a node");
-        let on_a_node = |now: &Snapshot| place(now, namespace, name).ok_or_else(|| "no node has such a pod".to_owned());
+        let on_a_node = |now: &Snapshot| place(now, namespace, name).ok_or_else(|| not_yet!("no node has such a pod"));
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
     }
 

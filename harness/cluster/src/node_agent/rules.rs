@@ -4,6 +4,8 @@
 //! were sent to a Service. Packets to any other destination are matched as they leave the sending pod. Each packet is
 //! therefore matched only once.
 
+use crate::not_yet;
+use crate::poll::NotYet;
 use crate::ready::node_of;
 use crate::traffic::{Effect, Party, TrafficFault, identity};
 use crate::view::Snapshot;
@@ -32,9 +34,9 @@ impl Member {
 ///
 /// # Errors
 /// The fault is a delay, which node agents do not support, or it affects no running pod.
-pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<String, Vec<Rule>>, String> {
+pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<String, Vec<Rule>>, NotYet> {
     if matches!(fault.effect, Effect::Delay { .. }) {
-        return Err("node agents cannot delay traffic".to_owned());
+        return Err(not_yet!("node agents cannot delay traffic"));
     }
     let members = |parties: &[Party]| -> Vec<Member> {
         parties.iter().flat_map(|party| party_members(party, snapshot)).collect()
@@ -47,7 +49,7 @@ pub fn by_node(fault: &TrafficFault, snapshot: &Snapshot) -> Result<BTreeMap<Str
         one_way(fault, &to, &from, &mut rules);
     }
     if rules.is_empty() {
-        return Err("none of its parties is a running pod".to_owned());
+        return Err(not_yet!("none of its parties is a running pod"));
     }
     Ok(rules)
 }
@@ -202,9 +204,9 @@ mod tests {
     #[test]
     fn faults_that_cannot_be_applied_are_rejected() {
         let gone = partition(Party::pod("ns", "gone"), Party::pod("ns", "gone"));
-        assert!(by_node(&gone, &snapshot()).unwrap_err().contains("none of its parties"));
+        assert!(by_node(&gone, &snapshot()).unwrap_err().0.contains("none of its parties"));
         let delay = Effect::Delay { ms: 5 };
         let late = TrafficFault { effect: delay, ..partition(Party::pod("ns", "a"), Party::pod("ns", "b")) };
-        assert!(by_node(&late, &snapshot()).unwrap_err().contains("cannot delay"));
+        assert!(by_node(&late, &snapshot()).unwrap_err().0.contains("cannot delay"));
     }
 }

@@ -1,5 +1,7 @@
 //! Divides a cluster's nodes into workers, which scenarios may disturb, and one reserved node for Gauntlet's clients.
 
+use crate::not_yet;
+use crate::poll::NotYet;
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt;
 
@@ -47,13 +49,13 @@ pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 ///
 /// # Errors
 /// Nodes are missing or not ready. The error says how many have joined, and names those that are not ready.
-pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), String> {
+pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), NotYet> {
     let mut unready: Vec<String> = nodes.iter().filter(|node| !is_ready(node)).map(|node| node.name_any()).collect();
     unready.sort();
     match (nodes.len(), unready.is_empty()) {
         (joined, true) if joined >= expected => Ok(()),
-        (joined, true) => Err(format!("{joined} of {expected} nodes have joined")),
-        (joined, false) => Err(format!("{joined} of {expected} nodes have joined; not ready: {}", unready.join(", "))),
+        (joined, true) => Err(not_yet!("{joined} of {expected} nodes have joined")),
+        (joined, false) => Err(not_yet!("{joined} of {expected} nodes have joined; not ready: {}", unready.join(", "))),
     }
 }
 
@@ -132,7 +134,7 @@ mod tests {
             (&["True", "Unknown"], Err("2 of 2 nodes have joined; not ready: n1")),
             (&[], Err("0 of 2 nodes have joined")),
         ] {
-            assert_eq!(all_ready(&nodes(ready), 2), expected.map_err(str::to_owned), "{ready:?}");
+            assert_eq!(all_ready(&nodes(ready), 2), expected.map_err(|seen: &str| not_yet!("{seen}")), "{ready:?}");
         }
     }
 }

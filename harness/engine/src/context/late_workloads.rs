@@ -8,9 +8,9 @@ use gauntlet_checks::findings::NoLongerReady;
 use gauntlet_checks::kinds::{JOB_ENDS, STAYS_READY};
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::apply::name_of;
-use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{not_yet, ready};
 use gauntlet_findings::error::WithContext;
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Error, built_in_check, findings};
@@ -154,7 +154,7 @@ impl ScenarioContext {
             staying.filter(has_failed).map(|pod| ready::named_with_end(pod)).collect()
         };
         let is_decided = |snapshot: &Snapshot| match failed(snapshot) {
-            pods if pods.is_empty() && workload.pods(before).any(|pod| is_young(pod)) => Err("it is new".to_owned()),
+            pods if pods.is_empty() && workload.pods(before).any(|pod| is_young(pod)) => Err(not_yet!("it is new")),
             pods => Ok(pods),
         };
         let what = format!("{} to stay ready", workload.name);

@@ -12,9 +12,9 @@ use gauntlet_cluster::apply::{self, Refusal, name_of};
 use gauntlet_cluster::chart::Package;
 use gauntlet_cluster::chart::command::{Ended, Step};
 use gauntlet_cluster::diagnostics::learn_secrets;
-use gauntlet_cluster::prerequisites;
 use gauntlet_cluster::startup::workloads;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{not_yet, prerequisites};
 use gauntlet_faults::kind::PreparedRelease;
 use gauntlet_findings::Error;
 use gauntlet_manifests::sync;
@@ -179,7 +179,7 @@ impl ScenarioContext {
             let with_pods = old
                 .iter()
                 .find(|workload| workload.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
-            with_pods.map_or(Ok(()), |workload| Err(format!("{} still has pods", workload.name)))
+            with_pods.map_or(Ok(()), |workload| Err(not_yet!("{} still has pods", workload.name)))
         };
         self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_terminating).await
     }

@@ -13,7 +13,7 @@ use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::progress::Waiting;
 use gauntlet_cluster::startup::{Existing, Problem, WorkloadRef, problems, retried_jobs, unready, workloads};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{Progress, Provider, ready};
+use gauntlet_cluster::{Progress, Provider, not_yet, ready};
 use gauntlet_findings::duration::micros;
 use gauntlet_findings::{Error, Finding, Outcome, built_in_check, findings};
 use gauntlet_manifests::workload::Workload;
@@ -164,7 +164,7 @@ impl HelmRun<'_> {
         let existing = Existing::read(self.start.access(), self.start.namespaces).await;
         let has_ended = |snapshot: &Snapshot| match hooks.unfinished(snapshot, &existing) {
             Some(problem) if matches!(problem.cause, StartupCause::JobFailed { .. }) => Ok(problem),
-            _ => Err("no hook has failed".to_owned()),
+            _ => Err(not_yet!("no hook has failed")),
         };
         let failed = self.start.view.wait_for("the cause", SHOWS_WITHIN, self.progress, has_ended).await;
         failed.ok().or_else(|| hooks.unfinished(&self.start.view.snapshot(), &existing))

@@ -21,6 +21,7 @@ use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, WORKLOAD_STARTS};
 use gauntlet_checks::startup::symptoms::{Symptom, Symptoms};
 use gauntlet_checks::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_cluster::apply::Refusal;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::startup::{
     AwaitedJobs, Existing, Problem, SCALED_WITHIN, Startup, WorkloadRef, awaited_driver, below_minimum, late_policies,
     may_be_too_early, met_delays, problems, retried_jobs, unmet_conditions, unready, unsupported_volume,
@@ -136,7 +137,7 @@ impl Start<'_> {
             if begun.elapsed() < SCALED_WITHIN.min(within / 2) {
                 unmet.extend(below_minimum(self.system.known_objects(), snapshot));
             }
-            if unmet.is_empty() { Ok(()) } else { Err(unmet.join("; ")) }
+            if unmet.is_empty() { Ok(()) } else { Err(NotYet(unmet.join("; "))) }
         };
         let timed_out = tokio::select! {
             waited = self.view.until("the steady state", within, progress, condition) => match waited {

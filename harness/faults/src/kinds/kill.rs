@@ -9,7 +9,7 @@ use crate::target::Targets;
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_checks::experiment::recording::Effect;
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_cluster::ready::{is_running, statuses};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{Cluster, not_yet};
@@ -76,7 +76,7 @@ impl KillPods {
     }
 
     /// Waits until the deleted pods are gone.
-    pub(crate) async fn gone(&self, ctx: &FaultContext) -> Result<(), TimedOut<String>> {
+    pub(crate) async fn gone(&self, ctx: &FaultContext) -> Result<(), TimedOut<NotYet>> {
         let gone = |snapshot: &Snapshot| match self.victims.iter().find(|pod| pod.find(snapshot).is_some()) {
             Some(pod) => Err(not_yet!("{} is still there", pod.name)),
             None => Ok(()),

@@ -64,7 +64,7 @@ impl Kind for Restart {
         let are_gone = |snapshot: &Snapshot| {
             let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
             let terminating = pods.find(|pod| pod.metadata.deletion_timestamp.is_some());
-            terminating.map_or(Ok(()), |pod| Err(format!("{} is terminating", pod.name_any())))
+            terminating.map_or(Ok(()), |pod| Err(not_yet!("{} is terminating", pod.name_any())))
         };
         if let Err(late) = ctx.view().wait_for("old pods to end", GONE_WITHIN, ctx.progress(), are_gone).await {
             ctx.progress().note(&late.to_string());

@@ -72,7 +72,7 @@ impl CreateJob {
             return Ok(());
         }
         let problem = job.pods(snapshot).find_map(|pod| pod_problem(pod));
-        jobs::ended(snapshot, &job.namespace, &job.name).map(drop).map_err(|state| NotYet(problem.unwrap_or(state)))
+        jobs::ended(snapshot, &job.namespace, &job.name).map(drop).map_err(|state| problem.map_or(state, NotYet))
     }
 
     fn is_removed(&self, snapshot: &Snapshot) -> Result<(), NotYet> {

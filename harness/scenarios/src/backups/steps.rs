@@ -4,7 +4,7 @@ use crate::backups::job_end::await_end;
 use crate::backups::names::fill;
 use crate::backups::take::Target;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{jobs, ready};
+use gauntlet_cluster::{jobs, not_yet, ready};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::contract::store::RestoreStep;
@@ -122,7 +122,7 @@ impl Procedure<'_> {
 
     async fn await_gone(self, job: &str) -> Result<(), Error> {
         let gone = |snapshot: &Snapshot| match ready::find(&snapshot.jobs, (self.namespace, job)) {
-            Some(_) => Err("it still exists".to_owned()),
+            Some(_) => Err(not_yet!("it still exists")),
             None => Ok(()),
         };
         let ctx = self.ctx;
@@ -143,7 +143,7 @@ impl Procedure<'_> {
             let pods = ready::pods_of(workload, snapshot);
             let up = pods.iter().filter(|pod| ready::is_ready(pod)).count();
             let errors: Vec<String> = pods.iter().filter_map(|pod| ready::pod_problem(pod)).take(3).collect();
-            if up >= wanted { Ok(()) } else { Err(format!("{up}/{wanted} ready ({})", errors.join("; "))) }
+            if up >= wanted { Ok(()) } else { Err(not_yet!("{up}/{wanted} ready ({})", errors.join("; "))) }
         };
         let waited = ctx.view().until(&format!("{name} to be ready"), self.within, ctx.progress(), all_ready).await;
         waited.map_err(|late| Stopped::Failed(late.message))
@@ -159,7 +159,7 @@ impl Procedure<'_> {
         // the old pod for its replacement.
         let leaves = |snapshot: &Snapshot| {
             let stays = |pod: &Arc<Pod>| pod.uid() == uid && pod.metadata.deletion_timestamp.is_none();
-            if snapshot.pods.iter().any(stays) { Err("it is not terminating".to_owned()) } else { Ok(()) }
+            if snapshot.pods.iter().any(stays) { Err(not_yet!("it is not terminating")) } else { Ok(()) }
         };
         let left =
             ctx.view().until(&format!("{pod} to be deleted"), Duration::from_secs(60), ctx.progress(), leaves).await;

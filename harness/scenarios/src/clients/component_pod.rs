@@ -6,7 +6,7 @@ use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{agent_pod, apply, namespaces, running};
+use gauntlet_cluster::{agent_pod, apply, namespaces, not_yet, running};
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_manifests::selector::Labels;
@@ -131,9 +131,9 @@ impl<'a> ComponentPod<'a> {
     /// Neither happened in time.
     pub async fn is_up(&self, within: Duration, is_up: impl Fn(&Pod) -> bool + Send + Sync) -> Result<bool, Error> {
         let poll_pod = |snapshot: &Snapshot| {
-            let pod = snapshot.pod(&self.namespace, &self.name).ok_or_else(|| "it does not exist".to_owned())?;
+            let pod = snapshot.pod(&self.namespace, &self.name).ok_or_else(|| not_yet!("it does not exist"))?;
             let has_failed = running::statuses(pod).iter().any(|status| status.restart_count > 0);
-            if has_failed || is_up(pod) { Ok(!has_failed) } else { Err("it is starting".to_owned()) }
+            if has_failed || is_up(pod) { Ok(!has_failed) } else { Err(not_yet!("it is starting")) }
         };
         let what = format!("{} to run", self.name);
         self.ctx.view().until(&what, within, self.ctx.progress(), poll_pod).await

@@ -10,7 +10,8 @@ use gauntlet_checks::{CheckInput, Checked};
 use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::forward::{self, Port};
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_cluster::tokens::Signer;
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::histories::{self, ClientHistories};
@@ -425,7 +426,7 @@ impl<'a> Fleet<'a> {
         is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
-    ) -> Result<Result<(), TimedOut<String>>, Error> {
+    ) -> Result<Result<(), TimedOut<NotYet>>, Error> {
         self.await_more_than(&self.successes().await?, is_wanted, more, deadline).await
     }
 
@@ -437,14 +438,14 @@ impl<'a> Fleet<'a> {
         is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
-    ) -> Result<Result<(), TimedOut<String>>, Error> {
+    ) -> Result<Result<(), TimedOut<NotYet>>, Error> {
         let poll = async || {
-            let now = self.successes().await.map_err(|error| error.message)?;
+            let now = self.successes().await?;
             let behind = now.iter().filter(|((client, _), _)| is_wanted(client)).filter(|(key, successes)| {
                 successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < needed(key.1.as_ref(), more)
             });
             let behind: Vec<String> = behind.map(|((client, group), _)| display_name(client, group.as_ref())).collect();
-            if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
+            if behind.is_empty() { Ok(()) } else { Err(not_yet!("not yet: {}", behind.join(", "))) }
         };
         Ok(self
             .ctx

@@ -8,9 +8,10 @@ use super::plan::{Plan, ProbeIdentity};
 use super::prober::{Member, ProbeSource, Role};
 use gauntlet_cluster::access::{error_message, unless_missing};
 use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::is_running;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, namespaces};
+use gauntlet_cluster::{apply, namespaces, not_yet};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -139,12 +140,12 @@ impl Members {
     /// Waits until the probe containers of all `sources` run, and records them as members.
     async fn running(&mut self, ctx: &ScenarioContext, sources: &[ProbeSource]) -> Result<(), Error> {
         let condition = |snapshot: &Snapshot| {
-            let members: Vec<Result<Member, String>> = sources.iter().map(|source| member(snapshot, source)).collect();
-            let not_running: Vec<&str> = members.iter().filter_map(|m| m.as_ref().err().map(String::as_str)).collect();
+            let members: Vec<Result<Member, NotYet>> = sources.iter().map(|source| member(snapshot, source)).collect();
+            let not_running: Vec<&NotYet> = members.iter().filter_map(|member| member.as_ref().err()).collect();
             if not_running.is_empty() {
                 return Ok(members.into_iter().filter_map(Result::ok).collect::<Vec<Member>>());
             }
-            Err(format!("{} of {} not running: {}", not_running.len(), sources.len(), not_running[0]))
+            Err(not_yet!("{} of {} not running: {}", not_running.len(), sources.len(), not_running[0]))
         };
         self.all = ctx.view().until("the probers to run", RUNNING_WITHIN, ctx.progress(), condition).await?;
         Ok(())
@@ -206,7 +207,7 @@ impl Members {
         };
         let condition = |snapshot: &Snapshot| match snapshot.pods.iter().filter(|pod| is_harness_pod(pod)).count() {
             0 => Ok(()),
-            n => Err(format!("{n} still exist")),
+            n => Err(not_yet!("{n} still exist")),
         };
         ctx.view().until("the probe pods to be deleted", GONE_WITHIN, ctx.progress(), condition).await
     }
@@ -239,12 +240,12 @@ async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Val
 ///
 /// # Errors
 /// The pod or container is not running yet.
-pub fn member(snapshot: &Snapshot, source: &ProbeSource) -> Result<Member, String> {
+pub fn member(snapshot: &Snapshot, source: &ProbeSource) -> Result<Member, NotYet> {
     let ProbeSource { namespace, pod: name, container, .. } = source;
-    let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
-    let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
+    let pod = snapshot.pod(namespace, name).ok_or_else(|| not_yet!("{namespace}/{name} does not exist"))?;
+    let status = pod.status.as_ref().ok_or_else(|| not_yet!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
     let is_container_running = statuses.into_iter().any(|status| status.name == *container && is_running(status));
     let member = Member::from_pod(source.clone(), pod).filter(|_| is_container_running);
-    member.ok_or_else(|| format!("{namespace}/{name} {container} does not run"))
+    member.ok_or_else(|| not_yet!("{namespace}/{name} {container} does not run"))
 }

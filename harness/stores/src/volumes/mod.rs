@@ -4,6 +4,7 @@
 pub mod own;
 pub mod section;
 
+use gauntlet_cluster::poll::NotYet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 
 /// The two wordings with which the scheduler rejects a node because the pod's volume is on another node.
@@ -15,7 +16,7 @@ pub fn class(pvc: &PersistentVolumeClaim) -> Option<&str> {
 
 /// `Ok(true)` if the pod is scheduled, `Ok(false)` if its volume's node affinity prevents that. Any other state is an
 /// error.
-pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
+pub fn is_scheduled(pod: &Pod) -> Result<bool, NotYet> {
     if pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()) {
         return Ok(true);
     }
@@ -25,7 +26,7 @@ pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
         .and_then(|condition| condition.message.as_deref());
     match message {
         Some(message) if CONFLICTS.iter().any(|conflict| message.contains(conflict)) => Ok(false),
-        message => Err(message.unwrap_or("it is pending").to_owned()),
+        message => Err(NotYet(message.unwrap_or("it is pending").to_owned())),
     }
 }
 

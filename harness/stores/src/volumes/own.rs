@@ -4,9 +4,9 @@ use super::class;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{agent_pod, apply, namespaces, ownership, ready, retained_volumes};
+use gauntlet_cluster::{agent_pod, apply, namespaces, not_yet, ownership, ready, retained_volumes};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolumeClaim, Pod};
@@ -81,11 +81,11 @@ impl<'a> OwnVolumes<'a> {
     }
 
     /// Waits until a pod runs. The error says why it does not.
-    pub async fn runs(&self, pod: &str) -> Result<(), TimedOut<String>> {
+    pub async fn runs(&self, pod: &str) -> Result<(), TimedOut<NotYet>> {
         let is_running = |snapshot: &Snapshot| match self.find(snapshot, pod) {
             Some(pod) if ready::is_ready(&pod) => Ok(()),
-            Some(pod) => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
-            None => Err("it does not exist".to_owned()),
+            Some(pod) => Err(NotYet(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned()))),
+            None => Err(not_yet!("it does not exist")),
         };
         let what = format!("{pod} to run");
         self.ctx.view().wait_for(&what, RUNS_WITHIN, self.ctx.progress(), is_running).await
@@ -120,7 +120,7 @@ impl<'a> OwnVolumes<'a> {
             let in_namespace = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);
             match snapshot.pods.iter().filter(in_namespace).count() {
                 0 => Ok(()),
-                left => Err(format!("{left} remain")),
+                left => Err(not_yet!("{left} remain")),
             }
         };
         self.ctx.view().until("Gauntlet's pods to be deleted", GONE_WITHIN, self.ctx.progress(), left).await?;

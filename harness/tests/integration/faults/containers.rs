@@ -2,6 +2,7 @@
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, container_of, healed, inject, proven, run_pod};
 use gauntlet_cluster::exec::{ContainerRef, exec};
+use gauntlet_cluster::not_yet;
 use gauntlet_cluster::poll::poll_until;
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::beyond_api::{Stress, StressRequest, StressState};
@@ -94,7 +95,7 @@ async fn only_memory_beyond_the_limit_is_an_oom_kill(fault_context: &FaultContex
         let status = snapshot.pod("default", "a").and_then(|pod| status_of(pod, "c"));
         let status = json!(status);
         let is_shown = ["state", "lastState"].iter().any(|state| status[state]["terminated"]["reason"] == "OOMKilled");
-        is_shown.then_some(()).ok_or_else(|| status.to_string())
+        is_shown.then_some(()).ok_or_else(|| not_yet!("{status}"))
     };
     Ok(fault_context.view.until("the OOM kill", DEADLINE, &Quiet, is_oom_killed).await?)
 }

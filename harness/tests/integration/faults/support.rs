@@ -5,7 +5,7 @@ use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::traffic::DialOutcome;
 use gauntlet_cluster::view::View;
-use gauntlet_cluster::{Cluster, Provider, ready};
+use gauntlet_cluster::{Cluster, Provider, not_yet, ready};
 use gauntlet_faults::disturbance::FaultContext;
 use gauntlet_faults::kinds::node_outage::{NodeOutage, Outage};
 use gauntlet_faults::open_faults::heal_all;
@@ -83,7 +83,7 @@ pub async fn await_ready(fault_context: &FaultContext, namespace: &str, expected
     let all = fault_context.view.until("the pods", DEADLINE, &Quiet, |snapshot| {
         let pods = snapshot.pods.iter().filter(|pod| pod.metadata.namespace.as_deref() == Some(namespace));
         let count = pods.filter(|pod| ready::is_ready(pod)).count();
-        if count == expected { Ok(()) } else { Err(format!("{count} are ready")) }
+        if count == expected { Ok(()) } else { Err(not_yet!("{count} are ready")) }
     });
     Ok(all.await?)
 }

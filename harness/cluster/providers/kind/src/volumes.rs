@@ -5,10 +5,11 @@
 use crate::outage::run_docker;
 use gauntlet_cluster::access::Access;
 use gauntlet_cluster::images::PROGRAM;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::remote::nodes::CONTROL_PLANE;
 use gauntlet_cluster::view::{Snapshot, View};
-use gauntlet_cluster::{apply, ready};
+use gauntlet_cluster::{apply, not_yet, ready};
 use gauntlet_embedded::{LOCAL_PROVISIONER, PROVISIONER, provisioner_arguments};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
@@ -54,8 +55,9 @@ pub async fn serve(access: &Access, run: &str, image: &str, within: Duration) ->
     let serves_local = local_namespace.with_context(|| "cannot look for kind's provisioner of volumes")?.is_none();
     apply::apply(access, run, objects(image, serves_local)).await?;
     let provisioner_is_ready = |snapshot: &Snapshot| {
-        let pod = snapshot.pods.iter().find(|pod| pod.name_any().starts_with(NAME)).ok_or("it has no pod")?;
-        let problem = || ready::pod_problem(pod).unwrap_or_else(|| "its pod is not ready".to_owned());
+        let pod = snapshot.pods.iter().find(|pod| pod.name_any().starts_with(NAME));
+        let pod = pod.ok_or_else(|| not_yet!("it has no pod"))?;
+        let problem = || NotYet(ready::pod_problem(pod).unwrap_or_else(|| "its pod is not ready".to_owned()));
         ready::is_ready(pod).then_some(()).ok_or_else(problem)
     };
     View::watch(access).until("the provisioner of volumes to run", within, &Logged, provisioner_is_ready).await?;

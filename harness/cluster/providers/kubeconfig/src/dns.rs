@@ -2,7 +2,8 @@
 //! and Gauntlet would wrongly report a failure of the system under test.
 
 use gauntlet_cluster::access::Access;
-use gauntlet_cluster::poll::poll_until;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::{NotYet, poll_until};
 use gauntlet_cluster::progress::Quiet;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_findings::Error;
@@ -27,7 +28,7 @@ pub async fn check(access: &Access) -> Result<(), Error> {
     let check_pods = async || match api.list(&ListParams::default().labels(SELECTOR)).await {
         Ok(pods) => serves(&pods.items),
         Err(kube::Error::Api(status)) if status.code == 403 => Ok(()),
-        Err(error) => Err(format!("its pods cannot be listed: {error}")),
+        Err(error) => Err(not_yet!("its pods cannot be listed: {error}")),
     };
     poll_until(&Quiet, "the cluster's DNS", READY_WITHIN, check_pods).await.map_err(|timeout| {
         Error::harness(format!("the cluster's DNS does not run: {}", timeout.last_seen))
@@ -35,11 +36,11 @@ pub async fn check(access: &Access) -> Result<(), Error> {
     })
 }
 
-fn serves(pods: &[Pod]) -> Result<(), String> {
+fn serves(pods: &[Pod]) -> Result<(), NotYet> {
     if pods.is_empty() || pods.iter().any(is_ready) {
         return Ok(());
     }
-    Err(format!("none of its pods is ready ({})", pods.iter().map(Pod::name_any).collect::<Vec<String>>().join(", ")))
+    Err(not_yet!("none of its pods is ready ({})", pods.iter().map(Pod::name_any).collect::<Vec<String>>().join(", ")))
 }
 
 #[cfg(test)]

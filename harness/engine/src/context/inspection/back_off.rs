@@ -5,7 +5,7 @@
 use super::InspectionContext;
 use super::intervals::{Intervals, OPEN};
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_cluster::ready::{is_finished, statuses};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -108,8 +108,8 @@ impl InspectionContext {
         &self,
         what: &str,
         within: Duration,
-        mut condition: impl FnMut(&Snapshot) -> Result<T, String> + Send,
-    ) -> Result<T, TimedOut<String>> {
+        mut condition: impl FnMut(&Snapshot) -> Result<T, NotYet> + Send,
+    ) -> Result<T, TimedOut<NotYet>> {
         let began = Instant::now();
         let workloads = self.current_workloads();
         let mut back_offs = BackOffs::default();

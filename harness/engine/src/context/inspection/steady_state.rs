@@ -6,7 +6,7 @@ use crate::histories::ClientHistories;
 use gauntlet_checks::disruption::{SteadyState, UnmetCondition};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_cluster::ready;
 use gauntlet_cluster::startup::unmet_conditions;
 use gauntlet_cluster::view::Snapshot;
@@ -29,13 +29,13 @@ impl InspectionContext {
     ///
     /// # Errors
     /// The deadline passed.
-    pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
+    pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<NotYet>> {
         let workloads = self.long_running_workloads();
         let condition = |snapshot: &Snapshot| match unmet_conditions(&workloads, snapshot, ready::now()) {
             unmet if unmet.is_empty() => Ok(None),
             unmet => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
                 Some(job) => Ok(Some(job.name.clone())),
-                None => Err(unmet.join("; ")),
+                None => Err(NotYet(unmet.join("; "))),
             },
         };
         Ok(match self.await_recovery("the steady state", deadline, condition).await? {
@@ -67,7 +67,7 @@ impl InspectionContext {
             if seen.last().is_none_or(|last| last.what != what) {
                 seen.push(UnmetCondition { at_us: now_us(), what: what.clone() });
             }
-            if what.is_empty() { Ok(()) } else { Err(what) }
+            if what.is_empty() { Ok(()) } else { Err(NotYet(what)) }
         };
         let met = self.await_recovery(what, within, condition).await;
         let limit_us = micros(met.as_ref().err().map_or(within, |late| late.after));

@@ -7,10 +7,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::s3::{Credentials, Server};
 use gauntlet_cluster::traffic::{Diversion, diversion};
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, forward, namespaces, ownership, ready};
+use gauntlet_cluster::{apply, forward, namespaces, not_yet, ownership, ready};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_manifests::list;
@@ -100,14 +101,15 @@ impl Stub {
 
     /// Returns the IP address of the server's pod, once the pod is ready. The outer error tells the caller to keep
     /// waiting. The inner error ends the wait, because the pod is in a state such as `ImagePullBackOff`.
-    fn address(&self, snapshot: &Snapshot) -> Result<Result<IpAddr, Error>, String> {
-        let pod = snapshot.pod(&self.server.namespace, &self.server.pod).ok_or("it does not exist")?;
+    fn address(&self, snapshot: &Snapshot) -> Result<Result<IpAddr, Error>, NotYet> {
+        let pod =
+            snapshot.pod(&self.server.namespace, &self.server.pod).ok_or_else(|| not_yet!("it does not exist"))?;
         match ready::pod_problem(pod) {
             Some(problem) if problem.contains("BackOff") => Ok(Err(Error::harness(problem))),
-            Some(problem) => Err(problem),
+            Some(problem) => Err(NotYet(problem)),
             None => {
                 let address = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()?.parse().ok());
-                address.map(Ok).ok_or_else(|| "it has no address".to_owned())
+                address.map(Ok).ok_or_else(|| not_yet!("it has no address"))
             }
         }
     }

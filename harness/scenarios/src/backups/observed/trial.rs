@@ -11,6 +11,7 @@ use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::images;
 use gauntlet_cluster::jobs::{self, Ended};
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::startup::{self, Existing, problems};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
@@ -349,7 +350,7 @@ pub fn unpack(files: Files, sources: &[Source<'_>]) -> Unpacked {
 
 /// Returns how a Job ended if it succeeded, or `None` once it is certain to fail. While neither is known, the error
 /// describes the Job's state.
-fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
+fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, NotYet> {
     let problems = problems(std::slice::from_ref(job), snapshot, &Existing::default());
     let is_stuck = problems.iter().any(|problem| match &problem.cause {
         StartupCause::CrashLoop { restarts, .. } => *restarts >= RETRIES,

@@ -8,9 +8,10 @@ use gauntlet_checks::autoscalers::{MAXIMUM_STARTS, Maximum, READY_WITHIN, SCALES
 use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::startup::StartupCause;
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::ready;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::startup::{Existing, Problem, problems};
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{not_yet, ready};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::autoscaler::Autoscaler;
 use gauntlet_findings::duration::micros;
@@ -83,7 +84,7 @@ pub async fn watch(ctx: &ScenarioContext, target: &Autoscaler, recorder: &Record
     let settled = |snapshot: &Snapshot| {
         let wanted = workload.counts(snapshot).map_or(0, |(_, wanted)| wanted);
         let is_over = wanted >= target.maximum || growth.has_stalled(wanted, Instant::now());
-        if is_over { Ok(wanted) } else { Err(format!("{wanted} of {}", target.maximum)) }
+        if is_over { Ok(wanted) } else { Err(not_yet!("{wanted} of {}", target.maximum)) }
     };
     let what = format!("{} pods of {name}", target.maximum);
     let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
@@ -112,7 +113,7 @@ async fn await_maximum(ctx: &ScenarioContext, target: &Autoscaler) -> Maximum {
         Some(shortfall) => {
             unready.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
             last_seen.clone_from(&shortfall);
-            Err(shortfall)
+            Err(NotYet(shortfall))
         }
     };
     let what = format!("all pods of {} to be ready", target.scaled.name);

@@ -9,6 +9,7 @@ use gauntlet_checks::experiment::Answer;
 use gauntlet_checks::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_checks::scaling::is_disabled;
 use gauntlet_cluster::clock::now_us;
+use gauntlet_cluster::not_yet;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::autoscaler::Autoscaler;
@@ -102,7 +103,7 @@ impl ScaleDownTest {
         let workload = self.target.workload();
         let has_more = |snapshot: &Snapshot| match workload.counts(snapshot) {
             Some((_, wanted)) if wanted > scaled.replicas => Ok(()),
-            _ => Err("no pod was added".to_owned()),
+            _ => Err(not_yet!("no pod was added")),
         };
         let what = format!("further pods of {}", scaled.name);
         let added = ctx.view().until(&what, ADDED_WITHIN, ctx.progress(), has_more).await;
@@ -119,7 +120,7 @@ impl ScaleDownTest {
             let (steps, now) = seen();
             let wanted = steps.last().map_or(0, |(_, wanted)| *wanted);
             let judged = ScaleDown::from_rules(&self.rules).judge(&steps, minimum, now);
-            judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
+            judged.ok_or_else(|| not_yet!("{wanted} pods, and its minimum is {minimum}"))
         };
         recorder.sample_cluster();
         let what = format!("the autoscaler of {} to remove pods", scaled.name);

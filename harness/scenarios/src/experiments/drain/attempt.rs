@@ -4,8 +4,9 @@ use crate::experiments::eviction::pdbs::{allowed, selects};
 use gauntlet_checks::disruption::{self, Evictions, Late};
 use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::nodes::{self, Eviction};
-use gauntlet_cluster::ready;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_cluster::{not_yet, ready};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
@@ -85,33 +86,33 @@ pub(super) async fn await_return(
     ctx: &ScenarioContext,
     name: &str,
     evicted: &[Arc<Pod>],
-    are_ready: impl Fn(&Snapshot) -> Result<(), String> + Send + Sync,
+    are_ready: impl Fn(&Snapshot) -> Result<(), NotYet> + Send + Sync,
 ) -> Option<Late> {
     let what = format!("all pods of {name} to be ready again");
     let back = |snapshot: &Snapshot| {
         // The watch lags behind the API, so an evicted pod may still look ready for a moment.
         let is_still_ready = |pod: &Pod| evicted.iter().any(|other| other.uid() == pod.uid()) && ready::is_ready(pod);
         match snapshot.pods.iter().find(|pod| is_still_ready(pod)) {
-            Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
+            Some(pod) => Err(not_yet!("{} has not left yet", pod.name_any())),
             None => are_ready(snapshot),
         }
     };
     let within = READY_AGAIN_WITHIN.max(ctx.overlay_contract().contract.steady_state.within.0);
     let late = ctx.view().wait_for(&what, within, ctx.progress(), back).await.err()?;
-    Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen })
+    Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen.to_string() })
 }
 
 /// Waits until the PDBs of these pods count exactly the ready pods as healthy.
 ///
 /// # Errors
 /// The wait timed out. The error says what a PDB counts instead.
-pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
+pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), NotYet> {
     let counted = |snapshot: &Snapshot| {
         for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {
             let ready = snapshot.pods.iter().filter(|pod| selects(pdb, pod) && ready::is_ready(pod)).count();
             let healthy = pdb.status.as_ref().and_then(|status| status.current_healthy).unwrap_or(0);
             if usize::try_from(healthy) != Ok(ready) {
-                return Err(format!("the PDB {} counts {healthy} pods, while {ready} are ready", pdb.name_any()));
+                return Err(not_yet!("the PDB {} counts {healthy} pods, while {ready} are ready", pdb.name_any()));
             }
         }
         Ok(())
@@ -153,21 +154,21 @@ pub(super) async fn evict(
     }
 }
 
-fn all_ready(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
+fn all_ready(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), NotYet> {
     let ready = ready::pods_of(workload, snapshot).iter().filter(|pod| ready::is_ready(pod)).count();
-    if ready >= replicas as usize { Ok(()) } else { Err(format!("{ready}/{replicas} ready")) }
+    if ready >= replicas as usize { Ok(()) } else { Err(not_yet!("{ready}/{replicas} ready")) }
 }
 
 /// Checks that each PDB that selects the workload has an up-to-date status, and counts at least `replicas` pods as
 /// healthy.
-fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
+fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), NotYet> {
     let pods = ready::pods_of(workload, snapshot);
     for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {
         let status = pdb.status.as_ref();
         let observed = status.and_then(|status| status.observed_generation);
         let healthy = status.and_then(|status| status.current_healthy).unwrap_or(0);
         if observed != pdb.metadata.generation || u32::try_from(healthy).unwrap_or(0) < replicas {
-            return Err(format!("PDB {} counts {healthy} of {replicas} as healthy", pdb.name_any()));
+            return Err(not_yet!("PDB {} counts {healthy} of {replicas} as healthy", pdb.name_any()));
         }
     }
     Ok(())

@@ -9,6 +9,7 @@ use futures::future::try_join_all;
 use gauntlet_checks::disruption;
 use gauntlet_checks::pdbs::{IdlePdb, PDB_LIMITS_EVICTIONS, PdbAnswers};
 use gauntlet_cluster::nodes::{self, Eviction};
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -121,8 +122,9 @@ impl Round<'_> {
             ctx.check_input(answers.of(check, pdb));
         }
         if !answers.granted.is_empty() {
-            let are_ready =
-                |now: &Snapshot| self.workloads.iter().find_map(|workload| workload.shortfall(now)).map_or(Ok(()), Err);
+            let are_ready = |now: &Snapshot| {
+                self.workloads.iter().find_map(|workload| workload.shortfall(now).map(NotYet)).map_or(Ok(()), Err)
+            };
             let not_back = attempt::await_return(ctx, &self.name, &answers.granted, are_ready).await;
             let check = ctx.check("evictions", DRAINS.id).about(Subject::workload(&self.name));
             ctx.check_input(disruption::EvictedPods { check, not_back });
@@ -135,7 +137,7 @@ impl Round<'_> {
         let mut answers = Answers::default();
         let queue = self.queue(&ctx.view().snapshot());
         let pods: Vec<Arc<Pod>> = queue.iter().map(|(_, pod)| pod.clone()).collect();
-        answers.obstacle = attempt::await_count(ctx, &pods).await.err();
+        answers.obstacle = attempt::await_count(ctx, &pods).await.err().map(|seen| seen.to_string());
         let snapshot = ctx.view().snapshot();
         for (workload, pod) in queue {
             if self.floor.is_some_and(|floor| answers.granted.len() > pods.len().saturating_sub(floor.needed as usize))

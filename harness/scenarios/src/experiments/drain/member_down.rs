@@ -4,6 +4,8 @@
 use super::attempt;
 use super::floor::Floor;
 use crate::experiments::eviction::pdbs::selects;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::{is_ready, node_of, pods_of};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_engine::ScenarioContext;
@@ -69,10 +71,10 @@ impl MemberDown {
 ///
 /// # Errors
 /// Kubernetes did not notice in time.
-pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
+pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), NotYet> {
     let snapshot = ctx.view().snapshot();
     if let Some(pod) = snapshot.pods.iter().find(|now| is_ready(now) && pods.iter().any(|pod| pod.uid() == now.uid())) {
-        return Err(format!("{} still counts as ready", pod.name_any()));
+        return Err(not_yet!("{} still counts as ready", pod.name_any()));
     }
     attempt::await_count(ctx, pods).await
 }

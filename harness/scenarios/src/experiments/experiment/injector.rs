@@ -13,8 +13,9 @@ use futures::future::join_all;
 use gauntlet_checks::experiment::recording::{Call, InjectedFault};
 use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_cluster::clock::now_us;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{ready, running};
+use gauntlet_cluster::{not_yet, ready, running};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::experiment::Ongoing;
 use gauntlet_faults::kind::{Chosen, Injection, Site, Work};
@@ -113,9 +114,9 @@ impl<'a> LiveInjector<'a> {
         Some(self.experiment.recorder.write(|recording| change(&mut recording.faults[recorded])))
     }
 
-    fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
-        let workload = victims::workload(self.experiment.ctx, name).map_err(|error| error.message)?;
-        lacking(&workload, snapshot).map_or(Ok(()), Err)
+    fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), NotYet> {
+        let workload = victims::workload(self.experiment.ctx, name)?;
+        lacking(&workload, snapshot).map(NotYet).map_or(Ok(()), Err)
     }
 
     /// Waits until this fault is healed and the containers of its pods run, so that their restart back-off does not
@@ -134,23 +135,23 @@ impl<'a> LiveInjector<'a> {
         let _ = ctx.poll_until("the crashed containers to run again", self.terms.recovers_within, have_started).await;
     }
 
-    async fn holds(&self, condition: &Condition) -> Result<(), String> {
+    async fn holds(&self, condition: &Condition) -> Result<(), NotYet> {
         let ctx = self.experiment.ctx;
         let other = condition.fault().and_then(|id| self.step.position(id));
         if let Some(other) = other.filter(|_| matches!(condition, Condition::Stalled(_))) {
-            return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
+            return if self.state().stalled.contains(&other) { Ok(()) } else { Err(not_yet!("it still evicts pods")) };
         }
         if let Some(other) = other {
             let victims = self.selection.victims(other);
             return await_absence(ctx, &victims.into_iter().map(|victim| victim.pod).collect::<Vec<_>>()).await;
         }
         let Some(name) = condition.workload() else { return Ok(()) };
-        let workload = victims::workload(ctx, name).map_err(|error| error.message)?;
+        let workload = victims::workload(ctx, name)?;
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
             return self.is_ready(name, &ctx.view().snapshot());
         };
-        let now = roles::primaries(self.experiment, &workload).await?;
-        if now.iter().all(|pod| before.contains(pod)) { Err("no other member is a primary".to_owned()) } else { Ok(()) }
+        let now = roles::primaries(self.experiment, &workload).await.map_err(NotYet)?;
+        if now.iter().all(|pod| before.contains(pod)) { Err(not_yet!("no other member is a primary")) } else { Ok(()) }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use futures::FutureExt;
 use gauntlet_cluster::access::{error_message, unless_missing};
+use gauntlet_cluster::not_yet;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use kube::ResourceExt;
@@ -149,7 +150,7 @@ pub(super) async fn await_seen(ctx: &ScenarioContext, changed: &DynamicObject) {
         let mut all = deployments.chain(stateful_sets).chain(daemon_sets);
         let is_current =
             |seen: &ObjectMeta| seen.uid == changed.metadata.uid && seen.generation >= changed.metadata.generation;
-        all.any(is_current).then_some(()).ok_or_else(|| "the watch has not delivered it".to_owned())
+        all.any(is_current).then_some(()).ok_or_else(|| not_yet!("the watch has not delivered it"))
     };
     // Ignore a timeout: something else may have deleted the workload, which the next step then sees.
     ctx.view().wait_for("the change to be seen", Duration::from_secs(10), ctx.progress(), is_seen).await.ok();

@@ -12,6 +12,7 @@ use gauntlet_checks::findings::NoLongerReady;
 use gauntlet_checks::kinds::{JOB_ENDS, MANIFESTS_ACCEPTED, STAYS_READY, WORKLOAD_STARTS};
 use gauntlet_checks::restarts::{self, Restarted, Running};
 use gauntlet_checks::startup::StartupCause;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::{self, is_ready, phase_of, port_of};
 use gauntlet_cluster::running;
 use gauntlet_cluster::startup::{
@@ -357,11 +358,11 @@ enum Settled {
 }
 
 /// The state of these jobs once it is certain; otherwise their unmet conditions.
-fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
+fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, NotYet> {
     match unmet_conditions(jobs, snapshot, now) {
         unmet if unmet.is_empty() => Ok(Settled::Healthy),
         _ if jobs.iter().any(|job| job.has_failed(snapshot)) => Ok(Settled::Failed),
-        unmet => Err(unmet.join("; ")),
+        unmet => Err(NotYet(unmet.join("; "))),
     }
 }
 
@@ -759,7 +760,8 @@ mod tests {
                 json!({"metadata": {"name": "migrate", "namespace": "shop"}, "status": {"conditions": conditions}});
             let jobs = vec![Arc::new(serde_json::from_value(object).unwrap())];
             let snapshot = Snapshot { jobs, ..Snapshot::default() };
-            assert_eq!(settled(std::slice::from_ref(&job), &snapshot, ready::now()), expected, "{condition:?}");
+            let found = settled(std::slice::from_ref(&job), &snapshot, ready::now());
+            assert_eq!(found, expected.map_err(NotYet), "{condition:?}");
         }
     }
 

@@ -12,8 +12,9 @@ mod jobs;
 
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{probe, ready};
+use gauntlet_cluster::{not_yet, probe, ready};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::finding::NoReadyPod;
@@ -338,7 +339,7 @@ async fn enter(
 ///
 /// # Errors
 /// Why it is not running.
-fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), String> {
+fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), NotYet> {
     let status = snapshot.pod(inspected.namespace, inspected.pod).and_then(|pod| pod.status.as_ref());
     let mut added = status.iter().flat_map(|status| status.ephemeral_container_statuses.iter().flatten());
     let state = added.find(|status| status.name == inspected.container).and_then(|status| status.state.as_ref());
@@ -351,9 +352,9 @@ fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), St
                 .terminated
                 .as_ref()
                 .and_then(|terminated| terminated.message.clone().or_else(|| terminated.reason.clone()));
-            Err(waiting.or(ended).unwrap_or_else(|| "it does not run".to_owned()))
+            Err(NotYet(waiting.or(ended).unwrap_or_else(|| "it does not run".to_owned())))
         }
-        None => Err("it has not been started".to_owned()),
+        None => Err(not_yet!("it has not been started")),
     }
 }
 

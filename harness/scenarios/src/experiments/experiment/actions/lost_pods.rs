@@ -7,9 +7,10 @@ use gauntlet_checks::experiment::recording::ForcedPod;
 use gauntlet_checks::experiment::{Reader, nodes};
 use gauntlet_checks::volumes::Replacement;
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::node_loss;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::volumes::pvcs_of;
+use gauntlet_cluster::{node_loss, not_yet};
 use gauntlet_findings::Error;
 use gauntlet_stores::volumes::is_scheduled;
 use gauntlet_stores::volumes::section::VolumePromise;
@@ -79,13 +80,14 @@ fn replacement(
     old: &Pod,
     pvc: &str,
     lost: &[String],
-) -> Result<Replacement, String> {
+) -> Result<Replacement, NotYet> {
     let is_new = |pod: &&Arc<Pod>| {
         before.pods.iter().all(|known| known.uid() != pod.uid())
             && pod.owner_references() == old.owner_references()
             && pvcs_of(pod).iter().any(|name| name == pvc)
     };
-    let new = snapshot.pods.iter().filter(is_new).max_by_key(|pod| pod.creation_timestamp()).ok_or("there is none")?;
+    let newest = snapshot.pods.iter().filter(is_new).max_by_key(|pod| pod.creation_timestamp());
+    let new = newest.ok_or_else(|| not_yet!("there is none"))?;
     let mut conditions = new.status.iter().flat_map(|status| status.conditions.iter().flatten());
     match (node_of(new), is_scheduled(new)) {
         (Some(node), _) if !lost.contains(node) => Ok(Replacement::Moved(node.clone())),
@@ -94,7 +96,7 @@ fn replacement(
         (None, Err(why)) if conditions.any(|condition| condition.type_ == "PodScheduled") => {
             Ok(Replacement::KeptOtherwise(format!("its replacement has no node for another reason: {why}")))
         }
-        (None, Err(_)) => Err("it is pending".to_owned()),
+        (None, Err(_)) => Err(not_yet!("it is pending")),
     }
 }
 

@@ -5,8 +5,9 @@
 use super::{LIVES_FOR, RUNNING_WITHIN};
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::own_pods::{self, Namespaces};
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_cluster::{apply, ownership, ready};
+use gauntlet_cluster::{apply, not_yet, ownership, ready};
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
 use gauntlet_manifests::{self as manifests, Manifest, list};
@@ -69,9 +70,9 @@ impl<'a> IdlePod<'a> {
             Some(pod) if ready::is_ready(&pod) => Ok(Ok(pod)),
             Some(pod) => match without_sleep(&pod) {
                 Some(container) => Ok(Err(container)),
-                None => Err(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned())),
+                None => Err(NotYet(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned()))),
             },
-            None => Err("it does not exist".to_owned()),
+            None => Err(not_yet!("it does not exist")),
         };
         ctx.view().until("an idle pod from the job's template to run", RUNNING_WITHIN, ctx.progress(), runs).await
     }
@@ -84,7 +85,7 @@ impl<'a> IdlePod<'a> {
         apply::delete(self.ctx.access(), std::slice::from_ref(&self.object)).await?;
         let is_gone = |snapshot: &Snapshot| match self.find(snapshot) {
             None => Ok(()),
-            Some(_) => Err("it still exists".to_owned()),
+            Some(_) => Err(not_yet!("it still exists")),
         };
         self.ctx.view().until("the idle pod to be deleted", GONE_WITHIN, self.ctx.progress(), is_gone).await
     }
