@@ -2,6 +2,7 @@
 
 use crate::access::retry::{self, Interrupted};
 use crate::access::{Access, error_message};
+use crate::poll::NotYet;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::core::v1::Pod;
@@ -26,13 +27,39 @@ impl Output {
     }
 }
 
+/// Why a question to a pod or a store has no usable answer. Each variant holds the whole message.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Unanswered {
+    /// The command could not be run.
+    #[error("{0}")]
+    NotRun(String),
+    /// The command ended with an error.
+    #[error("{0}")]
+    Failed(String),
+    /// The answer cannot be read, or is not the expected one.
+    #[error("{0}")]
+    Unexpected(String),
+}
+
+impl From<Error> for Unanswered {
+    fn from(error: Error) -> Self {
+        Self::NotRun(error.message)
+    }
+}
+
+impl From<Unanswered> for NotYet {
+    fn from(why: Unanswered) -> Self {
+        Self(why.to_string())
+    }
+}
+
 /// Returns the stdout of a command that succeeded.
 ///
 /// # Errors
 /// The command failed, and the error is its stderr. Or the command could not be run, and the error is the reason.
-pub fn printed(output: Result<Output, Error>) -> Result<String, String> {
-    let output = output.map_err(|error| error.message)?;
-    if output.success() { Ok(output.stdout) } else { Err(output.stderr.trim().to_owned()) }
+pub fn printed(output: Result<Output, Error>) -> Result<String, Unanswered> {
+    let output = output?;
+    if output.success() { Ok(output.stdout) } else { Err(Unanswered::Failed(output.stderr.trim().to_owned())) }
 }
 
 /// A container of a pod.

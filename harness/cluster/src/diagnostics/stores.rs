@@ -106,7 +106,7 @@ impl Member<'_> {
             Some(password) => exec::exec_with_secret(access, place, command, password, ANSWERS_WITHIN).await,
             None => exec::exec(access, place, command, ANSWERS_WITHIN).await,
         };
-        exec::printed(output)
+        exec::printed(output).map_err(|why| why.to_string())
     }
 
     async fn get(&self, path: &str) -> Result<String, String> {

@@ -6,7 +6,7 @@ use crate::disturbance::{FaultContext, Proven};
 use async_trait::async_trait;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::not_yet;
-use gauntlet_cluster::poll::{NotYet, Pace};
+use gauntlet_cluster::poll::Pace;
 use gauntlet_findings::{Error, findings};
 use gauntlet_model::contract::store::Store;
 use gauntlet_stores::dataset::TestDataset;
@@ -54,7 +54,7 @@ impl Disturbance for Wipe {
     async fn took_effect(&self, ctx: &FaultContext) -> Proven {
         let dataset = self.dataset().await?;
         let is_empty = async || {
-            let dump = dataset.dump().await.map_err(NotYet)?;
+            let dump = dataset.dump().await?;
             if dump.is_empty() { Ok(()) } else { Err(not_yet!("still there: {}", dump.summary())) }
         };
         ctx.poll(Pace::BackOff, &format!("{} to be empty", self.store), SHOWS_WITHIN, is_empty).await?;
@@ -63,7 +63,7 @@ impl Disturbance for Wipe {
 
     async fn is_healed(&self, ctx: &FaultContext) -> Proven {
         let dataset = self.dataset().await?;
-        let takes_data = async || dataset.takes_data().await.map_err(NotYet);
+        let takes_data = || dataset.takes_data();
         ctx.poll(Pace::BackOff, &format!("{} to accept writes", self.store), SHOWS_WITHIN, takes_data).await?;
         Ok(StoreTakesData.into())
     }

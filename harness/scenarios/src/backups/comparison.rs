@@ -2,6 +2,7 @@
 //! names and sizes of tables, streams and so on), and Gauntlet's test data by its content.
 
 use gauntlet_checks::input::{Dataset, Read};
+use gauntlet_cluster::not_yet;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Finding, Outcome, findings};
 use gauntlet_model::contract::store::Store;
@@ -78,7 +79,7 @@ pub async fn is_complete(
         }
         let inventory = inventory::read(ctx, store, READ_WITHIN).await?;
         input.lock().later.push(inventory);
-        Err("none so far".to_owned())
+        Err(not_yet!("none so far"))
     };
     // A timeout needs no handling: the check below then fails.
     let _ = ctx.poll_until("signs that what the backup lacks also shrinks by itself", WATCHED_FOR, poll).await;

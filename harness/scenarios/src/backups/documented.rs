@@ -206,7 +206,7 @@ impl<'a> Backups<'a> for Documented<'a> {
             check: self.after_loss(DATA_RESTORED),
             // Read the inventory without samples of rows, because the running application is already changing the
             // restored rows.
-            inventory: inventory::read(ctx, target.store, READ_WITHIN).await,
+            inventory: inventory::read(ctx, target.store, READ_WITHIN).await.map_err(|why| why.to_string()),
             other_backup: if has_other { OtherBackup::Documented } else { OtherBackup::None },
             has_test_data,
         }]))
@@ -369,7 +369,7 @@ fn restore_result(check: &Check, restored: Result<(), Finding>, backup_succeeded
 /// Checks, before any data is lost, that the test dataset still equals `before`. Returns `None` if it does. Otherwise
 /// returns a `Control` which says that the data was already different or unreadable without a fault.
 async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Control> {
-    match Read::new(before, dataset.dump().await).compare() {
+    match Read::new(before, dataset.dump().await.map_err(|why| why.to_string())).compare() {
         Err(text) => Some(Proof::Missing(Finding::quote(text)).into()),
         Ok(comparison) if comparison.is_same() => None,
         Ok(comparison) => Some(Control::NotClean { client: None, finding: DatasetCompared { comparison }.into() }),

@@ -21,7 +21,7 @@ pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &
     let readings = Mutex::new(Readings::default());
     let poll = async || {
         let at = started.elapsed();
-        let read = Read::new(before, dataset.dump().await);
+        let read = Read::new(before, dataset.dump().await.map_err(|why| why.to_string()));
         let comparison = read.compare().ok();
         if comparison.as_ref().is_some_and(DatasetComparison::is_same) {
             return Ok(read);

@@ -2,7 +2,7 @@
 //! labels that NetworkPolicies select. An agent container runs beside the stub program and sends requests to it.
 
 use gauntlet_cluster::access::RUN_LABEL;
-use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::exec::{self, ContainerRef, Unanswered};
 use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
@@ -166,7 +166,7 @@ impl<'a> ComponentPod<'a> {
         (url, port): (&str, u16),
         options: &[&str],
         extra_timeout: Duration,
-    ) -> Result<T, String> {
+    ) -> Result<T, Unanswered> {
         let address_option = format!("--at=127.0.0.1:{port}");
         self.agent(&[&["request", url, &address_option], options].concat(), extra_timeout).await
     }
@@ -175,7 +175,7 @@ impl<'a> ComponentPod<'a> {
     ///
     /// # Errors
     /// The command failed or printed invalid JSON.
-    pub async fn agent<T: DeserializeOwned>(&self, command: &[&str], extra_timeout: Duration) -> Result<T, String> {
+    pub async fn agent<T: DeserializeOwned>(&self, command: &[&str], extra_timeout: Duration) -> Result<T, Unanswered> {
         let command = [&["/gauntlet", "agent"], command].concat();
         let output = exec::exec_read_only(
             self.ctx.access(),
@@ -184,12 +184,12 @@ impl<'a> ComponentPod<'a> {
             COMMAND_TIMEOUT + extra_timeout,
         )
         .await;
-        let output = output.map_err(|error| error.message)?;
+        let output = output?;
         if !output.success() {
             let last_line = output.stderr.lines().last().unwrap_or_default();
-            return Err(last_line.trim_start_matches("error: ").to_owned());
+            return Err(Unanswered::Failed(last_line.trim_start_matches("error: ").to_owned()));
         }
-        serde_json::from_str(&output.stdout).map_err(|error| error.to_string())
+        serde_json::from_str(&output.stdout).map_err(|error| Unanswered::Unexpected(error.to_string()))
     }
 
     /// Deletes the objects that `start` created.

@@ -8,7 +8,7 @@ use super::{admission, environment, own, pods, record_hosts};
 use futures::future::try_join_all;
 use gauntlet_checks::{CheckInput, Checked};
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::exec::{self, ContainerRef, Output, Unanswered};
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_cluster::not_yet;
 use gauntlet_cluster::poll::{NotYet, TimedOut};
@@ -221,13 +221,13 @@ impl<'a> Fleet<'a> {
         &self.session.endpoints
     }
 
-    fn client_container(&self, name: &str) -> Result<ContainerRef<'_>, String> {
-        self.pods.get(name).map(ToolPod::place).ok_or_else(|| format!("{name} has no client"))
+    fn client_container(&self, name: &str) -> Result<ContainerRef<'_>, Unanswered> {
+        self.pods.get(name).map(ToolPod::place).ok_or_else(|| Unanswered::NotRun(format!("{name} has no client")))
     }
 
     /// Sends a control command to a client. Read-only commands are retried if the exec stream breaks.
     async fn send_command(&self, client: &Client<'_>, subcommand: &str) -> Result<Output, Error> {
-        let container = self.client_container(client.name()).map_err(Error::harness)?;
+        let container = self.client_container(client.name()).map_err(|why| Error::harness(why.to_string()))?;
         let timeout = if subcommand == "verify" { VERIFY_TIMEOUT } else { COMMAND_TIMEOUT };
         let seconds = timeout.as_secs().to_string();
         let options = ["--session", &self.session.fleet, "--timeout", &seconds];
@@ -325,15 +325,15 @@ impl<'a> Fleet<'a> {
     ///
     /// # Errors
     /// The client does not respond, or the command fails.
-    pub async fn query_client(&self, name: &str, subcommand: &str) -> Result<String, String> {
-        let client = &self.client(name).ok_or_else(|| format!("{name} has no client"))?;
+    pub async fn query_client(&self, name: &str, subcommand: &str) -> Result<String, Unanswered> {
+        let client = &self.client(name).ok_or_else(|| Unanswered::NotRun(format!("{name} has no client")))?;
         let ContainerRef { namespace, pod, .. } = self.client_container(name)?;
         let port = Port { namespace, pod, number: pods::CONTROL_PORT };
         let path = format!("/{subcommand}?session={}", self.session.fleet);
         match forward::get(self.ctx.access(), port, &path, STATUS_TIMEOUT).await {
             Ok(response) if response.status == 200 => Ok(response.body),
             Ok(response) => Err(error_in_response(&response.body)),
-            Err(_) => command_result(self.send_command(client, subcommand).await.map_err(|error| error.message)?),
+            Err(_) => command_result(self.send_command(client, subcommand).await?),
         }
     }
 
@@ -350,7 +350,7 @@ impl<'a> Fleet<'a> {
     /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
         let counts = try_join_all(self.clients().iter().map(async |client| {
-            let status = self.status(client.name()).await.map_err(Error::harness)?;
+            let status = self.status(client.name()).await.map_err(|why| Error::harness(why.to_string()))?;
             Ok::<_, Error>(counts(client.name(), &status))
         }))
         .await?;
@@ -460,21 +460,21 @@ impl<'a> Fleet<'a> {
         let publishes = OperationGroup::Stream(self.stream());
         let poll = async || match still_to_complete(&before, &self.status(name).await?, &publishes, more) {
             0 => Ok(()),
-            left => Err(format!("{left} have not completed")),
+            left => Err(not_yet!("{left} have not completed")),
         };
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, poll).await;
     }
 
     /// Queries a client's status. A user's own client that turns out to be defective is dismissed, since its
     /// observations say nothing about the system.
-    pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
+    pub(super) async fn status(&self, name: &str) -> Result<Value, Unanswered> {
         let output = self.query_client(name, "status").await?;
-        let status: Value =
-            serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))?;
+        let status: Value = serde_json::from_str(&output)
+            .map_err(|error| Unanswered::Unexpected(format!("the client of {name} gave no status: {error}")))?;
         if let Some(defect) = status["defect"].as_str() {
             let check = self.ctx.check(CLIENT_WORKS, built_in_check::KEEPS_DATA.id).about(Subject::client(name));
             let why = check.inconclusive(Finding::quote(defect.to_owned()));
-            self.dismiss(name, why).await.map_err(|error| error.message)?;
+            self.dismiss(name, why).await?;
         }
         Ok(status)
     }
@@ -487,7 +487,7 @@ impl<'a> Fleet<'a> {
         self.stop().await?;
         try_join_all(self.clients().iter().map(async |client| self.send_command(client, "verify").await)).await?;
         for client in self.clients().iter().filter(|client| matches!(client, Client::Own(_))) {
-            self.status(client.name()).await.map_err(Error::harness)?;
+            self.status(client.name()).await.map_err(|why| Error::harness(why.to_string()))?;
         }
         let mut by_client = BTreeMap::new();
         for client in &self.clients() {
@@ -552,14 +552,14 @@ impl<'a> Fleet<'a> {
 }
 
 /// The output of a control command, or the client's error message if the command failed.
-fn command_result(output: Output) -> Result<String, String> {
+fn command_result(output: Output) -> Result<String, Unanswered> {
     if output.success() { Ok(output.stdout) } else { Err(error_in_response(&(output.stdout + &output.stderr))) }
 }
 
 /// The message in the response of a client that has refused a command.
-fn error_in_response(response: &str) -> String {
+fn error_in_response(response: &str) -> Unanswered {
     let parsed: Value = serde_json::from_str(response).unwrap_or_default();
-    parsed["error"].as_str().unwrap_or(response).trim().to_owned()
+    Unanswered::Failed(parsed["error"].as_str().unwrap_or(response).trim().to_owned())
 }
 
 /// The name and value of a header with a valid token, for each entry of the contract's `tokens`.

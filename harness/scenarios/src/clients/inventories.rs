@@ -4,6 +4,8 @@ use crate::clients::Fleet;
 use crate::clients::judgement::{is_cache, may_lose_all};
 use futures::future::join_all;
 use gauntlet_cluster::clock::now_us;
+use gauntlet_cluster::exec::Unanswered;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Outcome;
 use gauntlet_model::Situation;
@@ -29,7 +31,7 @@ const LONGEST_WATCH: Duration = Duration::from_secs(60);
 /// instead.
 pub struct Inventories<'a> {
     ctx: &'a InspectionContext,
-    before: Vec<(&'a Store, Result<Vec<Sample>, String>)>,
+    before: Vec<(&'a Store, Result<Vec<Sample>, Unanswered>)>,
 }
 
 /// The facts about an experiment that are needed to compare its inventories.
@@ -87,14 +89,14 @@ impl<'a> Inventories<'a> {
                 Check { situation: progress.situation.clone(), ..check.about(Subject::store(&store.name.value)) };
             match before {
                 Ok(before) => judge_store(ctx, store, input(ctx, store, check, before, progress), progress).await,
-                Err(why) => ctx.record(check.skipped(InventoryNotRead { why })),
+                Err(why) => ctx.record(check.skipped(InventoryNotRead { why: why.to_string() })),
             }
         });
         join_all(Vec::from_iter(judgements)).await;
     }
 }
 
-async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Result<Sample, String> {
+async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Result<Sample, Unanswered> {
     Ok(Sample { inventory: inventory::read(ctx, store, within).await?, at_us: now_us() })
 }
 
@@ -133,7 +135,7 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, pr
         let watch_duration =
             if result.is_failed() { experiment_duration.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
         let first_line = result.finding.message.lines().next().unwrap_or_default().to_owned();
-        if began.elapsed() >= watch_duration { Ok(()) } else { Err(first_line) }
+        if began.elapsed() >= watch_duration { Ok(()) } else { Err(NotYet(first_line)) }
     };
     let what = format!("signs that the data in {} also shrinks without a fault", store.name.value);
     let watched = ctx.poll_until(&what, if progress.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, poll).await;
@@ -142,10 +144,10 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, pr
         // The store is unreadable because the deployment has not recovered. The recovery checks have already reported
         // that, so this check is only skipped.
         Err(timed_out) if input.after.is_empty() && !progress.is_steady => {
-            ctx.record(input.check.skipped(InventoryNotRead { why: timed_out.last_seen }));
+            ctx.record(input.check.skipped(InventoryNotRead { why: timed_out.last_seen.to_string() }));
         }
         Err(timed_out) if input.after.is_empty() => {
-            ctx.record(input.check.inconclusive(InventoryNotRead { why: timed_out.last_seen }))
+            ctx.record(input.check.inconclusive(InventoryNotRead { why: timed_out.last_seen.to_string() }))
         }
         _ => drop(ctx.check_input(input)),
     }

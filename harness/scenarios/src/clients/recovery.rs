@@ -70,7 +70,7 @@ impl<'a> Fleet<'a> {
     /// Records which requests fail even without a fault. These are not required to succeed after a fault.
     pub(super) async fn note_unreliable(&mut self) -> Result<(), Error> {
         for client in self.clients() {
-            let status = self.status(client.name()).await.map_err(Error::harness)?;
+            let status = self.status(client.name()).await.map_err(|why| Error::harness(why.to_string()))?;
             let failing = tallies(&status).into_iter().filter(|(_, tally)| tally.failed > 0);
             self.unreliable.extend(failing.map(|(group, _)| (client.name(), group)));
         }
@@ -150,7 +150,7 @@ impl<'a> Fleet<'a> {
         });
         let began = Instant::now();
         let poll = async || {
-            let tallies = self.status(name).await.map(|status| tallies(&status));
+            let tallies = self.status(name).await.map(|status| tallies(&status)).map_err(|why| why.to_string());
             // The status query may have dismissed the client.
             if self.client(name).is_none() {
                 return Ok(());

@@ -7,6 +7,7 @@ use crate::replication;
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use gauntlet_checks::status::{Condition, REDUNDANCY_RETURNS};
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::Situation;
 use gauntlet_recording::Check;
@@ -25,7 +26,7 @@ findings! {
 const STATUS_TIMEOUT: Duration = Duration::from_secs(15);
 
 impl RunningClients for Fleet<'_> {
-    fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>> {
+    fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, Unanswered>> {
         self.query_client(store, "peers").boxed()
     }
 

@@ -5,7 +5,7 @@ use super::client::Client;
 use super::{admission, own, pods, record_hosts};
 use gauntlet_cluster::access::unless_missing;
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL, CLIENT};
-use gauntlet_cluster::exec::{self, ContainerRef, Output};
+use gauntlet_cluster::exec::{self, ContainerRef, Output, Unanswered};
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::{ownership, ready};
@@ -109,7 +109,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The command failed or timed out; it may still have taken effect.
-    pub async fn exec(&self, args: &[&str], within: Duration) -> Result<String, String> {
+    pub async fn exec(&self, args: &[&str], within: Duration) -> Result<String, Unanswered> {
         stdout_or_error(args, exec::exec(self.ctx.access(), self.place(), &command(args), within).await)
     }
 
@@ -118,7 +118,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The command failed or timed out.
-    pub async fn exec_with_line(&self, args: &[&str], line: &str, within: Duration) -> Result<String, String> {
+    pub async fn exec_with_line(&self, args: &[&str], line: &str, within: Duration) -> Result<String, Unanswered> {
         stdout_or_error(args, exec::exec_with_line(self.ctx.access(), self.place(), &command(args), line, within).await)
     }
 
@@ -126,7 +126,7 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The command failed or timed out.
-    pub async fn exec_read_only(&self, args: &[&str], within: Duration) -> Result<String, String> {
+    pub async fn exec_read_only(&self, args: &[&str], within: Duration) -> Result<String, Unanswered> {
         stdout_or_error(args, exec::exec_read_only(self.ctx.access(), self.place(), &command(args), within).await)
     }
 
@@ -165,13 +165,13 @@ fn command<'a>(args: &[&'a str]) -> Vec<&'a str> {
     ["/gauntlet", "agent"].iter().chain(args).copied().collect()
 }
 
-fn stdout_or_error(args: &[&str], output: Result<Output, Error>) -> Result<String, String> {
+fn stdout_or_error(args: &[&str], output: Result<Output, Error>) -> Result<String, Unanswered> {
     match output {
         Ok(output) if output.success() => Ok(output.stdout),
         Ok(output) => {
             let stderr = output.stderr.trim();
-            Err(format!("`{}` exited with {}: {stderr}", args.join(" "), output.code))
+            Err(Unanswered::Failed(format!("`{}` exited with {}: {stderr}", args.join(" "), output.code)))
         }
-        Err(error) => Err(error.message),
+        Err(error) => Err(error.into()),
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the pods of a store (its members), and runs commands in them.
 
 use super::addresses;
-use gauntlet_cluster::exec::{self, ContainerRef};
+use gauntlet_cluster::exec::{self, ContainerRef, Unanswered};
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_cluster::ready;
 use gauntlet_findings::Error;
@@ -116,7 +116,7 @@ impl<'a> Members<'a> {
     ///
     /// # Errors
     /// The command failed or timed out.
-    pub async fn query(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, String> {
+    pub async fn query(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, Unanswered> {
         self.query_in(self.place(pod), command, within).await
     }
 
@@ -129,7 +129,7 @@ impl<'a> Members<'a> {
         place: ContainerRef<'_>,
         command: &[&str],
         within: Duration,
-    ) -> Result<String, String> {
+    ) -> Result<String, Unanswered> {
         exec::printed(match self.store.secret_for(command) {
             Some(secret) => exec::exec_with_secret(self.ctx.access(), place, command, secret, within).await,
             None => exec::exec_read_only(self.ctx.access(), place, command, within).await,

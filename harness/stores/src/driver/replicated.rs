@@ -5,6 +5,7 @@ use super::members::Members;
 use super::tolerance;
 use async_trait::async_trait;
 use futures::future::BoxFuture;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_findings::{Finding, built_in_check, findings};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
@@ -76,7 +77,7 @@ pub enum Detail {
 /// Gives a driver access to the test clients that are currently running.
 pub trait RunningClients: Sync {
     /// The answer of the store's client to the command `peers`.
-    fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>>;
+    fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, Unanswered>>;
 
     /// The name of the stream to which the clients publish.
     fn test_stream(&self) -> String;
@@ -85,8 +86,11 @@ pub trait RunningClients: Sync {
 impl Question<'_> {
     /// # Errors
     /// The store has no client, or the client does not answer.
-    pub async fn peers(&self) -> Result<String, String> {
-        self.clients.ok_or("no client runs that could ask the members")?.peers(&self.members.store.name).await
+    pub async fn peers(&self) -> Result<String, Unanswered> {
+        self.clients
+            .ok_or_else(|| Unanswered::NotRun("no client runs that could ask the members".to_owned()))?
+            .peers(&self.members.store.name)
+            .await
     }
 
     /// Queries one member, unless a fault has made it unreachable.
@@ -96,9 +100,13 @@ impl Question<'_> {
     pub async fn unless_lost<T>(
         &self,
         pod: &str,
-        answer: impl Future<Output = Result<T, String>>,
-    ) -> Result<T, String> {
-        if self.lost.iter().any(|lost| lost == pod) { Err("a fault has taken it".to_owned()) } else { answer.await }
+        answer: impl Future<Output = Result<T, Unanswered>>,
+    ) -> Result<T, Unanswered> {
+        if self.lost.iter().any(|lost| lost == pod) {
+            Err(Unanswered::NotRun("a fault has taken it".to_owned()))
+        } else {
+            answer.await
+        }
     }
 }
 

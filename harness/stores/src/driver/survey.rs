@@ -5,6 +5,7 @@ use super::recognition::{TOO_FEW_VOTERS, consensus};
 use super::{addresses, tolerance};
 use crate::confirmed::Unusable;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_findings::{Finding, findings};
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::candidate::Redundancy;
@@ -13,6 +14,7 @@ use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use std::fmt::Display;
 use std::sync::Arc;
 
 findings! {
@@ -28,7 +30,7 @@ pub trait Survey: Sync {
     ///
     /// # Errors
     /// The server does not answer yet.
-    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String>;
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered>;
 
     /// Whether a replica's role can be queried without credentials, and the replica has the same users as its primary.
     fn replicas_share_credentials(&self) -> bool {
@@ -179,8 +181,8 @@ impl<'a> Group<'a> {
     }
 }
 
-pub fn untestable(why: impl Into<String>) -> Unusable {
-    Unusable::Untestable(Finding::quote(why.into()))
+pub fn untestable(why: impl Display) -> Unusable {
+    Unusable::Untestable(Finding::quote(why.to_string()))
 }
 
 /// Whether the cluster may turn out to have stores that the manifests do not show, such as those that an operator

@@ -2,6 +2,8 @@
 
 use super::members::Members;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_findings::Finding;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::dataset::Snapshot;
@@ -13,10 +15,10 @@ pub trait Agent: Sync {
 
     /// Runs a command of the store's protocol once, with the driver's [arguments](TestData::arguments),
     /// and returns its output.
-    async fn run(&self, command: &str) -> Result<String, String>;
+    async fn run(&self, command: &str) -> Result<String, Unanswered>;
 
     /// The store's view of its voting peers.
-    async fn peers(&self) -> Result<String, String>;
+    async fn peers(&self) -> Result<String, Unanswered>;
 }
 
 /// The test dataset in one kind of store. Errors are what the store or its client reported.
@@ -39,12 +41,12 @@ pub trait TestData: Sync {
     }
 
     /// Checks that every part of the store accepts writes.
-    async fn takes_data(&self, agent: &dyn Agent) -> Result<(), String> {
-        agent.run("probe").await.map(drop)
+    async fn takes_data(&self, agent: &dyn Agent) -> Result<(), NotYet> {
+        Ok(agent.run("probe").await.map(drop)?)
     }
 
     /// Checks that the store has settled after a restore: no member is loading, replaying a log or catching up.
-    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), NotYet> {
         self.takes_data(agent).await
     }
 

@@ -7,6 +7,7 @@ pub mod section;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::driver;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::inventory::Inventory;
@@ -22,7 +23,7 @@ pub const WITH_SAMPLES: [&str; 2] = ["inventory", "--samples"];
 ///
 /// # Errors
 /// The pod does not start, the store does not answer `within` the time, or it refuses.
-pub async fn read(ctx: &LiveContext, store: &Store, within: Duration) -> Result<Inventory, String> {
+pub async fn read(ctx: &LiveContext, store: &Store, within: Duration) -> Result<Inventory, Unanswered> {
     ask(ctx, store, &["inventory"], within).await
 }
 
@@ -30,12 +31,12 @@ pub async fn read(ctx: &LiveContext, store: &Store, within: Duration) -> Result<
 ///
 /// # Errors
 /// As [`read`].
-pub async fn read_with_samples(ctx: &LiveContext, store: &Store) -> Result<Inventory, String> {
+pub async fn read_with_samples(ctx: &LiveContext, store: &Store) -> Result<Inventory, Unanswered> {
     ask(ctx, store, &WITH_SAMPLES, READ_WITHIN).await
 }
 
-async fn ask(ctx: &LiveContext, store: &Store, args: &[&str], within: Duration) -> Result<Inventory, String> {
-    let pod = ToolPod::client(ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
+async fn ask(ctx: &LiveContext, store: &Store, args: &[&str], within: Duration) -> Result<Inventory, Unanswered> {
+    let pod = ToolPod::client(ctx, &Client::Store(store)).await?;
     parse(&pod.exec_read_only(&[&["store", driver::for_store(store).protocol()], args].concat(), within).await?)
 }
 
@@ -43,6 +44,7 @@ async fn ask(ctx: &LiveContext, store: &Store, args: &[&str], within: Duration) 
 ///
 /// # Errors
 /// The output is not a valid inventory.
-pub fn parse(printed: &str) -> Result<Inventory, String> {
-    serde_json::from_str(printed).map_err(|error| format!("cannot parse the agent's output: {error}"))
+pub fn parse(printed: &str) -> Result<Inventory, Unanswered> {
+    serde_json::from_str(printed)
+        .map_err(|error| Unanswered::Unexpected(format!("cannot parse the agent's output: {error}")))
 }

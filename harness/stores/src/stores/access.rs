@@ -96,7 +96,8 @@ async fn try_credentials(
     let address = address.ok_or_else(|| failure("no pod has an address"))?;
     let args = ["store", "credentials", driver::for_store(candidate).protocol(), &address];
     let input = json!(to_try).to_string();
-    let printed = tool_pod.exec_with_line(&args, &input, LOGIN_TIMEOUT).await.map_err(|why| failure(&why))?;
+    let printed =
+        tool_pod.exec_with_line(&args, &input, LOGIN_TIMEOUT).await.map_err(|why| failure(&why.to_string()))?;
     let granted: Granted = serde_json::from_str(&printed).map_err(|_| failure("the agent's answer is invalid"))?;
     // A failover manager, such as a Sentinel, stores no data, so it need not accept writes.
     match granted.refusal.clone().filter(|_| !is_manager(candidate)) {

@@ -9,6 +9,8 @@ use crate::driver;
 use gauntlet_cluster::exec::{self, ContainerRef};
 use gauntlet_cluster::images::has_stub;
 use gauntlet_cluster::live::LiveContext;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_findings::words::list;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::workload::Workload;
@@ -142,7 +144,7 @@ pub(super) async fn running(ctx: &LiveContext, planned: &Store) -> Result<Result
     let Some(pod) = pods.first() else { return Ok(Err(Unusable::Absent(StoreIsNew.into()))) };
     let what = format!("the server of {} to run", planned.name.value);
     if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, inference)).await {
-        return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen))));
+        return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen.to_string()))));
     }
     Ok(with_live_settings(ctx, planned).await?.ok_or_else(|| Unusable::Untestable(StoreMoved.into())))
 }
@@ -171,7 +173,7 @@ async fn with_live_settings(ctx: &LiveContext, planned: &Store) -> Result<Option
 
 /// Checks that the pod runs a real server. A proxy speaks the same protocol, but may lead to a store that the run has
 /// not deployed. If the image has no shell to list processes with, the command or the image must name the server.
-async fn runs_server(ctx: &LiveContext, pod: &Pod, inference: &Inferred) -> Result<(), String> {
+async fn runs_server(ctx: &LiveContext, pod: &Pod, inference: &Inferred) -> Result<(), NotYet> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
     let place = ContainerRef { namespace: &namespace, pod: &name, container: &inference.container };
@@ -179,8 +181,8 @@ async fn runs_server(ctx: &LiveContext, pod: &Pod, inference: &Inferred) -> Resu
     let programs = inference.programs.join(" or ");
     match listed.ok().filter(exec::Output::success) {
         Some(output) if output.stdout.lines().any(|name| inference.programs.contains(&name)) => Ok(()),
-        Some(_) => Err(format!("no {programs} runs in its container {}", inference.container)),
+        Some(_) => Err(not_yet!("no {programs} runs in its container {}", inference.container)),
         None if inference.is_named => Ok(()),
-        None => Err(format!("its processes cannot be listed, and its command is not {programs}")),
+        None => Err(not_yet!("its processes cannot be listed, and its command is not {programs}")),
     }
 }

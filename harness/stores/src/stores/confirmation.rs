@@ -171,7 +171,7 @@ async fn servers_of(
         match asked {
             Ok(answer) => servers.push(Server { store: store.clone(), pod, answer }),
             Err(late) => {
-                let why = ServerSilent { pod: pod.name_any(), answer: distinct_causes(&late.last_seen) };
+                let why = ServerSilent { pod: pod.name_any(), answer: distinct_causes(&late.last_seen.to_string()) };
                 return Ok(Err(Unusable::Untestable(hint_at_credentials(why.into(), &store))));
             }
         }
@@ -321,7 +321,7 @@ async fn probe_write(ctx: &LiveContext, store: Store) -> Result<Result<Store, Un
     Ok(match probed {
         Ok(_) => Ok(store.clone()),
         Err(late) => {
-            let why = WriteRefused { protocol, answer: distinct_causes(&late.last_seen) };
+            let why = WriteRefused { protocol, answer: distinct_causes(&late.last_seen.to_string()) };
             Err(Unusable::Untestable(hint_at_credentials(why.into(), &store)))
         }
     })

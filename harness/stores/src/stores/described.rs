@@ -4,6 +4,7 @@ use crate::clients::Client;
 use crate::clients::tool::ToolPod;
 use crate::driver::survey::{Answer, Role};
 use crate::driver::{self, Members, addresses};
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_model::contract::store::Store;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -32,12 +33,12 @@ struct Described {
 pub(super) struct NoAnswer {
     /// Whether the connection was refused or closed, without an error in the store's protocol.
     pub is_closed: bool,
-    pub message: String,
+    pub why: Unanswered,
 }
 
-impl From<String> for NoAnswer {
-    fn from(message: String) -> Self {
-        Self { is_closed: false, message }
+impl From<Unanswered> for NoAnswer {
+    fn from(why: Unanswered) -> Self {
+        Self { is_closed: false, why }
     }
 }
 
@@ -50,12 +51,12 @@ pub(super) fn address(members: Members<'_>, pod: &Pod) -> Option<String> {
 }
 
 /// Queries the server in this pod.
-pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered> {
     let store = members.store;
-    let address = address(members, pod).ok_or("it has no address")?;
-    let tool = ToolPod::client(members.ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
+    let address = address(members, pod).ok_or_else(|| Unanswered::NotRun("it has no address".to_owned()))?;
+    let tool = ToolPod::client(members.ctx, &Client::Store(store)).await?;
     let Described { is_replica, is_manager, peers, facts, .. } =
-        describe(&tool, store, &address).await.map_err(|failure| failure.message)?;
+        describe(&tool, store, &address).await.map_err(|failure| failure.why)?;
     let role = match (is_manager, is_replica) {
         (true, _) => Role::Manager,
         (_, true) => Role::Replica,
@@ -73,10 +74,10 @@ pub(super) async fn server_id(tool: &ToolPod<'_>, store: &Store, address: &str) 
 async fn describe(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Described, NoAnswer> {
     let words = ["store", driver::for_store(store).protocol(), "describe", address];
     let printed = tool.exec_read_only(&words, ANSWERS_WITHIN).await?;
-    let described: Described =
-        serde_json::from_str(&printed).map_err(|error| format!("cannot read its answer: {error}"))?;
+    let described: Described = serde_json::from_str(&printed)
+        .map_err(|error| Unanswered::Unexpected(format!("cannot read its answer: {error}")))?;
     match described.closed {
-        Some(message) => Err(NoAnswer { is_closed: true, message }),
+        Some(message) => Err(NoAnswer { is_closed: true, why: Unanswered::Failed(message) }),
         None => Ok(described),
     }
 }

@@ -12,6 +12,7 @@ use crate::driver::proxies::suggested;
 use crate::driver::survey::{Role, Server};
 use crate::driver::{self, Members, addresses};
 use gauntlet_checks::kinds::SERVICE_ANSWERS;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::live::LiveContext;
 use gauntlet_findings::{Error, built_in_check, findings};
 use gauntlet_manifests::settings::Settings;
@@ -163,7 +164,7 @@ fn judge_silent_proxy(
     let is_certain = answers.iter().all(|answer| answer.is_closed) && !settings.is_empty() && !may_reject_client;
     let workload = workload.to_owned();
     let store = store.name.value.clone();
-    let answer = answers.iter().map(|answer| distinct_causes(&answer.message)).collect::<Vec<_>>().join("; ");
+    let answer = answers.iter().map(|answer| distinct_causes(&answer.why.to_string())).collect::<Vec<_>>().join("; ");
     match is_certain {
         true => check.failed(ProxyCloses { workload, store, answer }),
         false => check.warning(ProxyRefuses { workload, store, answer }),
@@ -226,7 +227,7 @@ async fn ids_at(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<BTre
     let mut ids = BTreeSet::new();
     for _ in 0..CONNECTIONS {
         let id = described::server_id(tool, store, address).await?;
-        ids.insert(id.ok_or_else(|| "no server of the store answers".to_owned())?);
+        ids.insert(id.ok_or_else(|| Unanswered::Unexpected("no server of the store answers".to_owned()))?);
     }
     Ok(ids)
 }
@@ -250,7 +251,7 @@ mod tests {
                 &store,
                 "front",
                 settings,
-                &[NoAnswer { is_closed, message: "broken pipe".to_owned() }],
+                &[NoAnswer { is_closed, why: Unanswered::Failed("broken pipe".to_owned()) }],
             );
             assert_eq!(result.is_failed(), fails, "{settings}");
         }

@@ -6,7 +6,7 @@ use super::source::Source;
 use crate::backups::archive;
 use async_trait::async_trait;
 use gauntlet_cluster::agent_pod;
-use gauntlet_cluster::exec::{self, Output};
+use gauntlet_cluster::exec::{self, Output, Unanswered};
 use gauntlet_cluster::images::PROGRAM;
 use gauntlet_findings::Error;
 use gauntlet_manifests::image::without_tag;
@@ -158,14 +158,14 @@ impl EmptyServer for Server<'_> {
             let command = [&[PROGRAM, "agent", "store", self.source.protocol()], args].concat();
             printed(exec::exec_read_only(self.pod.ctx.access(), self.pod.place(AGENT), &command, WITHIN).await)
         };
-        let datasets = self.source.parse(&ask(&["contents"]).await?).map_err(NotRestored::Unknown)?;
-        let inventory = inventory::parse(&ask(&inventory::WITH_SAMPLES).await?).map_err(NotRestored::Unknown)?;
+        let datasets = self.source.parse(&ask(&["contents"]).await?).map_err(unknown)?;
+        let inventory = inventory::parse(&ask(&inventory::WITH_SAMPLES).await?).map_err(unknown)?;
         Ok(Contents { datasets, inventory })
     }
 }
 
-fn unknown(error: Error) -> NotRestored {
-    NotRestored::Unknown(error.message)
+fn unknown(why: impl Into<Unanswered>) -> NotRestored {
+    NotRestored::Unknown(why.into().to_string())
 }
 
 /// The standard output of a command, or the kind of failure that its exit code stands for.

@@ -3,6 +3,7 @@
 use super::pod::WITHIN;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::Store;
@@ -41,18 +42,18 @@ impl<'a> Source<'a> {
         driver::for_store(self.members.store).protocol()
     }
 
-    async fn run_agent(&self, command: &[&str]) -> Result<String, String> {
+    async fn run_agent(&self, command: &[&str]) -> Result<String, Unanswered> {
         self.tool.exec(&[&["store", self.protocol()], command].concat(), WITHIN).await
     }
 
     /// Writes a new test dataset, and then returns the store's contents.
-    pub async fn seed(&self) -> Result<Contents, String> {
+    pub async fn seed(&self) -> Result<Contents, Unanswered> {
         let cycle = NEXT_CYCLE.fetch_add(CYCLES_PER_STORE, Ordering::Relaxed);
         self.run_agent(&["seed", "--cycle", &cycle.to_string()]).await?;
         self.contents().await
     }
 
-    pub async fn contents(&self) -> Result<Contents, String> {
+    pub async fn contents(&self) -> Result<Contents, Unanswered> {
         let datasets = self.parse(&self.run_agent(&["contents"]).await?)?;
         // Ignore an inventory that cannot be read, since the backup procedure reports that error itself. Here the
         // inventory only helps to tell databases apart.
@@ -62,19 +63,20 @@ impl<'a> Source<'a> {
 
     /// Parses the output of the agent's command `contents` into the test dataset of each database. A kind of store
     /// without databases gets one entry with an empty name.
-    pub fn parse(&self, printed: &str) -> Result<BTreeMap<String, Snapshot>, String> {
+    pub fn parse(&self, printed: &str) -> Result<BTreeMap<String, Snapshot>, Unanswered> {
         let parsed = match self.restores.databases() {
             Some(_) => serde_json::from_str(printed),
             None => serde_json::from_str(printed).map(|only| [(String::new(), only)].into()),
         };
-        parsed.map_err(|error| format!("cannot parse the agent's output: {error}"))
+        parsed.map_err(|error| Unanswered::Unexpected(format!("cannot parse the agent's output: {error}")))
     }
 
     /// Runs the agent's command `supply`, which creates the objects, such as streams, that a backup Job did not find.
     /// Returns their names.
     pub async fn supply(&self, options: &[&str]) -> Result<Vec<String>, Error> {
         let printed = self.run_agent(&[&["supply"], options].concat()).await;
-        let created = printed.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()));
+        let created = printed
+            .and_then(|text| serde_json::from_str(&text).map_err(|error| Unanswered::Unexpected(error.to_string())));
         created.map_err(|why| Error::harness(format!("cannot create what the backup asks {} for: {why}", self.name())))
     }
 }

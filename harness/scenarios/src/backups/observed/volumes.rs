@@ -65,7 +65,7 @@ pub async fn rename(ctx: &LiveContext, writer: &Pod, names: &BTreeMap<String, St
             let [old, new] = [old, new].map(|path| format!("/volumes/{path}"));
             let command = [PROGRAM, "agent", "dataset", "rename", &old, &new];
             exec::printed(exec::exec(ctx.access(), pod.place(AGENT), &command, WITHIN).await)
-                .map_err(Error::harness)?;
+                .map_err(|why| Error::harness(why.to_string()))?;
         }
         Ok(())
     };

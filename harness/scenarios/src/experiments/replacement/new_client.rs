@@ -33,9 +33,10 @@ pub fn has_own_dataset(store: &Store) -> bool {
 /// Starts a client, and waits until the store serves it. The inner error is the client's last message.
 pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Result<TestDataset<'a>, String>, Error> {
     let client = TestDataset::open(ctx, store).await?;
-    let look = async || if has_own_dataset(store) { client.dump().await.map(drop) } else { client.takes_data().await };
+    let look =
+        async || if has_own_dataset(store) { Ok(client.dump().await.map(drop)?) } else { client.takes_data().await };
     let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
-    Ok(served.map(|()| client).map_err(|late| late.last_seen))
+    Ok(served.map(|()| client).map_err(|late| late.last_seen.to_string()))
 }
 
 /// Removes each running client that its store no longer serves, provided that the store serves a new client. Running

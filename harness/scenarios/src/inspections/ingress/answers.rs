@@ -2,6 +2,7 @@
 
 use super::proxy::{Proxy, Response};
 use super::table::Route;
+use gauntlet_cluster::not_yet;
 use gauntlet_engine::DeploymentContext;
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Finding, findings};
@@ -30,13 +31,12 @@ pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route
     let mut silent = BTreeMap::new();
     let with_backend = routes.iter().filter(|route| route.backend.is_ok());
     for url in with_backend.map(|route| route.url()).collect::<BTreeSet<String>>() {
-        let poll = async || match proxy.request(&url, None).await {
-            Ok(answer) if answer.is_from_pod() => Ok(()),
-            Ok(Response { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
-            Err(why) => Err(why),
+        let poll = async || match proxy.request(&url, None).await? {
+            answer if answer.is_from_pod() => Ok(()),
+            Response { status, .. } => Err(not_yet!("no pod answers: {}", reason(status))),
         };
         if let Err(late) = ctx.poll_until(&format!("an answer on {url}"), ANSWERS_WITHIN, poll).await {
-            silent.insert(url, late.last_seen);
+            silent.insert(url, late.last_seen.to_string());
         }
     }
     silent

@@ -7,8 +7,9 @@ use super::kinds::{HTTPS_REDIRECT, SESSION_AFFINITY, TIMEOUTS_AS_SET, TLS_VERSIO
 use super::proxy::Proxy;
 use super::results::{IngressMistake, IngressMistakes, as_set, check, has, record};
 use super::table::{Annotations, Owner, Route};
-use super::timeouts::IDLE;
-use super::{nginx, redirect, timeouts, tls_versions};
+use super::timeouts::{self, IDLE};
+use super::{nginx, redirect, tls_versions};
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_engine::ResultContext;
 use gauntlet_findings::finding::{NoReadyPod, OneReadyPod, RequestFailed};
 use gauntlet_findings::{Finding, findings};
@@ -71,7 +72,7 @@ impl Promises<'_> {
         for url in self.routes.iter().map(|route| route.url()).collect::<BTreeSet<String>>() {
             match self.proxy.request_plain_http(&url).await {
                 Ok(answer) => mistakes.extend(redirect::mistake(&answer).map(|mistake| (url, vec![mistake]))),
-                Err(message) => return Some(check.inconclusive(RequestFailed { url, message })),
+                Err(why) => return Some(check.inconclusive(RequestFailed { url, message: why.to_string() })),
             }
         }
         Some(as_set(&check, mistakes))
@@ -95,11 +96,11 @@ impl Promises<'_> {
                 let (outcome, finding) = visits.judge();
                 check.with_outcome(outcome, finding)
             }
-            Err(message) => check.inconclusive(RequestFailed { url, message }),
+            Err(why) => check.inconclusive(RequestFailed { url, message: why.to_string() }),
         })
     }
 
-    async fn visit(&self, url: &str) -> Result<Visits, String> {
+    async fn visit(&self, url: &str) -> Result<Visits, Unanswered> {
         let mut visits = Visits::default();
         let mut cookie = String::new();
         for _ in 0..NEW_CLIENTS {
@@ -170,7 +171,7 @@ impl Promises<'_> {
         Ok(match self.proxy.request(&url, Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => Ok(()),
             Ok(answer) => Err(OtherStatus { url, status: answer.status }.into()),
-            Err(message) => Err(ConnectionEnded { url, message }.into()),
+            Err(why) => Err(ConnectionEnded { url, message: why.to_string() }.into()),
         })
     }
 
@@ -181,7 +182,7 @@ impl Promises<'_> {
         let check = self.check(TLS_VERSIONS, &["ssl-protocols"]);
         let host = "default.invalid";
         let configured = tls_versions::configured(self.ctx.deployed_objects());
-        let tried = self.proxy.handshakes(host).await;
+        let tried = self.proxy.handshakes(host).await.map_err(|why| why.to_string());
         Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
             Ok((outcome, finding)) => check.with_outcome(outcome, finding),
             Err(message) => check.inconclusive(RequestFailed { url: format!("https://{host}"), message }),

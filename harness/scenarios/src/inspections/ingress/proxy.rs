@@ -3,6 +3,7 @@
 
 use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
@@ -123,7 +124,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn request(&self, url: &str, idle: Option<u64>) -> Result<Response, String> {
+    pub async fn request(&self, url: &str, idle: Option<u64>) -> Result<Response, Unanswered> {
         let seconds = idle.map(|idle| format!("--idle={idle}"));
         let options: Vec<&str> = seconds.as_deref().into_iter().collect();
         let extra_time = Duration::from_secs(idle.unwrap_or_default());
@@ -136,7 +137,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn request_with_delay(&self, url: &str, seconds: u64) -> Result<Response, String> {
+    pub async fn request_with_delay(&self, url: &str, seconds: u64) -> Result<Response, Unanswered> {
         self.component.request((url, PORT), &[&format!("--delay={seconds}")], Duration::from_secs(seconds)).await
     }
 
@@ -144,7 +145,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn request_plain_http(&self, url: &str) -> Result<Response, String> {
+    pub async fn request_plain_http(&self, url: &str) -> Result<Response, Unanswered> {
         self.component.request((url, PLAIN_PORT), &[], Duration::ZERO).await
     }
 
@@ -152,7 +153,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn request_with_cookie(&self, url: &str, cookie: &str) -> Result<Response, String> {
+    pub async fn request_with_cookie(&self, url: &str, cookie: &str) -> Result<Response, Unanswered> {
         self.component.request((url, PORT), &[&format!("--cookie={cookie}")], Duration::ZERO).await
     }
 
@@ -160,7 +161,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// Why there was no answer.
-    pub async fn preflight(&self, url: &str, origin: &str) -> Result<Response, String> {
+    pub async fn preflight(&self, url: &str, origin: &str) -> Result<Response, Unanswered> {
         self.component.request((url, PORT), &[&format!("--preflight={origin}")], Duration::ZERO).await
     }
 
@@ -168,7 +169,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// One of them had no answer.
-    pub async fn burst(&self, url: &str, count: u32) -> Result<Burst, String> {
+    pub async fn burst(&self, url: &str, count: u32) -> Result<Burst, Unanswered> {
         let at = format!("--at=127.0.0.1:{PORT}");
         let count = format!("--count={count}");
         self.component.agent(&["burst", url, &at, &count], Duration::ZERO).await
@@ -178,7 +179,7 @@ impl<'a> Proxy<'a> {
     ///
     /// # Errors
     /// A handshake failed for another reason than its version.
-    pub async fn handshakes(&self, host: &str) -> Result<Handshakes, String> {
+    pub async fn handshakes(&self, host: &str) -> Result<Handshakes, Unanswered> {
         let host = host.replacen("*.", "any.", 1);
         let at = format!("--at=127.0.0.1:{TLS_PORT}");
         self.component.agent(&["handshake", &host, &at], Duration::ZERO).await

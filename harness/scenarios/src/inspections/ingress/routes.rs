@@ -214,7 +214,7 @@ async fn stays_open(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'
         let result = match proxy.request(&url, Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
             Ok(answer) => check.failed(OtherStatus { url, status: answer.status }),
-            Err(message) => check.failed(RequestFailed { url, message }),
+            Err(why) => check.failed(RequestFailed { url, message: why.to_string() }),
         };
         results::record(ctx, ingress, result);
     }
@@ -230,7 +230,7 @@ async fn slow_responses(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Own
             Ok(answer) if !answer.is_from_pod() => check.failed(OtherStatus { url, status: answer.status }),
             Ok(answer) if answer.is_delayed => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
             Ok(_) => check.skipped(ResponseNotDelayed { url }),
-            Err(message) => check.inconclusive(RequestFailed { url, message }),
+            Err(why) => check.inconclusive(RequestFailed { url, message: why.to_string() }),
         };
         results::record(ctx, ingress, result);
     }

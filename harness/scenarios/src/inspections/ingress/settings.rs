@@ -132,7 +132,7 @@ pub async fn answers_preflights(
         for preflight in preflights {
             let answer = match proxy.preflight(&url, &preflight.origin).await {
                 Ok(answer) => answer,
-                Err(message) => return check.inconclusive(RequestFailed { url, message }),
+                Err(why) => return check.inconclusive(RequestFailed { url, message: why.to_string() }),
             };
             if let Some(mistake) = cors::mistake(wanted, preflight, &answer) {
                 mistakes.entry(url.clone()).or_insert_with(|| vec![mistake]);
@@ -161,7 +161,7 @@ pub async fn limits(ctx: &ResultContext, proxy: &Proxy<'_>, check: &Check, limit
             let (outcome, finding) = limit.judge(&sent);
             check.with_outcome(outcome, finding)
         }
-        Err(message) => check.inconclusive(RequestFailed { url: url.to_owned(), message }),
+        Err(why) => check.inconclusive(RequestFailed { url: url.to_owned(), message: why.to_string() }),
     }
 }
 

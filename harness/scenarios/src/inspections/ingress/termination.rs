@@ -10,6 +10,7 @@ use super::results::{as_set, check, entries};
 use super::settings::{CertificateUnreadable, is_judged};
 use super::table::{Owner, Route};
 use super::tls_versions;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_engine::ResultContext;
 use gauntlet_findings::Error;
 use gauntlet_findings::finding::RequestFailed;
@@ -92,11 +93,13 @@ impl Termination {
         let check = check(ctx, ingress, CERTIFICATE_SERVED, |promised| promised.tls.is_some());
         let mut mistakes = BTreeMap::new();
         for host in hosts {
-            let none = || "neither TLSv1.2 nor TLSv1.3 is accepted".to_owned();
+            let none = || Unanswered::Unexpected("neither TLSv1.2 nor TLSv1.3 is accepted".to_owned());
             let presented = match proxy.handshakes(&host).await.and_then(|found| found.certificate.ok_or_else(none)) {
                 Ok(presented) => presented,
-                Err(message) => {
-                    return Some(check.inconclusive(RequestFailed { url: format!("https://{host}"), message }));
+                Err(why) => {
+                    return Some(
+                        check.inconclusive(RequestFailed { url: format!("https://{host}"), message: why.to_string() }),
+                    );
                 }
             };
             let mistake = certificates::rejection(&presented, &self.default, &host, UnixTime::now());

@@ -5,7 +5,8 @@ use super::inconclusive::{Failure, LeftOutRelabelings};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::prometheus::{Prometheus, Side};
 use super::waits;
-use gauntlet_cluster::poll::TimedOut;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::{NotYet, TimedOut};
 use gauntlet_findings::finding::AsExpected;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_manifests::list;
@@ -45,9 +46,9 @@ impl Judge<'_> {
         }
         let get = async |path: &str| prometheus.get(Side::Live, path).await;
         let all_scraped = async || {
-            last_scrape(&get("targets?state=active").await?).ok_or_else(|| "a target has not been scraped".to_owned())
+            last_scrape(&get("targets?state=active").await?).ok_or_else(|| not_yet!("a target has not been scraped"))
         };
-        let to_error = |late: TimedOut<String>| Error::harness(late.to_string());
+        let to_error = |late: TimedOut<NotYet>| Error::harness(late.to_string());
         let scraped = self
             .ctx
             .poll_until("Prometheus to scrape every target", SEEN_WITHIN, all_scraped)
@@ -58,12 +59,12 @@ impl Judge<'_> {
             if is_evaluated_after(&rules, scraped) {
                 Ok(rules)
             } else {
-                Err("not evaluated since every target was scraped".to_owned())
+                Err(not_yet!("not evaluated since every target was scraped"))
             }
         };
         let rules =
             self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(to_error)?;
-        let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
+        let metrics = get("label/__name__/values").await.map_err(|why| Error::harness(why.to_string()))?;
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_SILENT, &alert.name);
             self.ctx.record(silence(&check, alert, &rules, &metrics, &self.left_out_relabelings));
@@ -110,9 +111,9 @@ impl Judge<'_> {
                     Some(severity) if severity == alert.severity => Ok(()),
                     // Keep polling: another rule with the same name may still fire with the promised severity.
                     Some(severity) => {
-                        Err(format!("its severity is {}", other_severity.get_or_init(|| severity.to_owned())))
+                        Err(not_yet!("its severity is {}", other_severity.get_or_init(|| severity.to_owned())))
                     }
-                    None => Err(format!("it does not fire: {}", alert.expression)),
+                    None => Err(not_yet!("it does not fire: {}", alert.expression)),
                 }
             };
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, poll).await;

@@ -4,6 +4,7 @@
 use super::targets::{Target, configuration, gone};
 use crate::clients::component_pod::{ComponentPod, PodIdentity};
 use gauntlet_cluster::agent_pod;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::ready::is_running;
 use gauntlet_engine::InspectionContext;
 use gauntlet_findings::Error;
@@ -155,7 +156,7 @@ impl<'a> Prometheus<'a> {
             for side in sides {
                 self.get(*side, "status/runtimeinfo").await?;
             }
-            Ok::<(), String>(())
+            Ok::<(), Unanswered>(())
         };
         let answered = self.ctx.poll_until("Prometheus to answer", ANSWERS_WITHIN, answers).await;
         answered.map_err(|late| Error::harness(late.to_string()))
@@ -169,7 +170,7 @@ impl<'a> Prometheus<'a> {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn get(&self, side: Side, path: &str) -> Result<Value, String> {
+    pub async fn get(&self, side: Side, path: &str) -> Result<Value, Unanswered> {
         Ok(self.request(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
     }
 
@@ -177,13 +178,14 @@ impl<'a> Prometheus<'a> {
     ///
     /// # Errors
     /// The request failed.
-    pub async fn delivered(&self) -> Result<Value, String> {
+    pub async fn delivered(&self) -> Result<Value, Unanswered> {
         self.request("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
     }
 
-    async fn request(&self, url: &str, port: u16) -> Result<Value, String> {
+    async fn request(&self, url: &str, port: u16) -> Result<Value, Unanswered> {
         let answer: Value = self.component.request((url, port), &["--body"], Duration::ZERO).await?;
-        serde_json::from_str(answer["body"].as_str().unwrap_or_default()).map_err(|error| error.to_string())
+        serde_json::from_str(answer["body"].as_str().unwrap_or_default())
+            .map_err(|error| Unanswered::Unexpected(error.to_string()))
     }
 
     /// Deletes the objects created for this Prometheus.

@@ -14,7 +14,8 @@ use crate::clients::component_pod::PodIdentity;
 use crate::clients::{Client, Fleet, Load, SERVED, SERVED_WITHIN};
 use crate::inspections::unimplemented;
 use gauntlet_cluster::host::programs::Tool;
-use gauntlet_cluster::ready;
+use gauntlet_cluster::poll::NotYet;
+use gauntlet_cluster::{not_yet, ready};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::error::WithContext;
@@ -167,7 +168,7 @@ impl Judge<'_> {
                 has_targets.store(!monitor_targets(&seen, &target.name).is_empty(), Ordering::Relaxed);
                 let silent = unscraped(&seen, &target.name, &mut answered.lock());
                 let silent: Vec<String> = silent.into_iter().map(|(of, why)| format!("{of}: {why}")).collect();
-                if silent.is_empty() { Ok(()) } else { Err(silent.join("; ")) }
+                if silent.is_empty() { Ok(()) } else { Err(NotYet(silent.join("; "))) }
             };
             let what = format!("the targets of {}", target.name);
             let check = self.check(TARGET_SCRAPED, &target.name);
@@ -197,7 +198,7 @@ impl Judge<'_> {
                 let names_metric =
                     |name: &Value| name.as_str().is_some_and(|name| belongs_to_metric(name, &metric.name));
                 let has_series = names.as_array().is_some_and(|names| names.iter().any(names_metric));
-                if has_series { Ok(()) } else { Err("no series".to_owned()) }
+                if has_series { Ok(()) } else { Err(not_yet!("no series")) }
             };
             let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, poll).await;
             let check = self.check(METRIC_THERE, &metric.name);

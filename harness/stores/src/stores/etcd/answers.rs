@@ -1,5 +1,8 @@
 //! Parses and evaluates the status that etcd members report about themselves and their leader. Does no I/O.
 
+use gauntlet_cluster::exec::Unanswered;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_recording::status::{self, Group, Health, Position, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -57,8 +60,9 @@ impl Member {
 impl EtcdStatus {
     /// # Errors
     /// The text is not a member status.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("cannot parse the member status: {error}"))
+    pub fn parse(text: &str) -> Result<Self, Unanswered> {
+        serde_json::from_str(text)
+            .map_err(|error| Unanswered::Unexpected(format!("cannot parse the member status: {error}")))
     }
 
     /// The pod of the leader that a majority of the members follow; `None` if there is no such leader or it did not
@@ -74,23 +78,23 @@ impl EtcdStatus {
     ///
     /// # Errors
     /// The members do not form one cluster with one leader.
-    pub fn leader(&self, members: u32) -> Result<String, String> {
+    pub fn leader(&self, members: u32) -> Result<String, NotYet> {
         if let Some((member, why)) = self.members.iter().find_map(|member| Some((member, member.error.as_ref()?))) {
-            return Err(format!("{} does not answer: {why}", member.pod()));
+            return Err(not_yet!("{} does not answer: {why}", member.pod()));
         }
         let distinct = |of: fn(&Member) -> &str| self.members.iter().map(of).collect::<BTreeSet<&str>>();
         let clusters = distinct(|member| &member.cluster);
         let ids = distinct(|member| &member.id);
         let leaders = distinct(|member| &member.leader);
         if clusters.len() > 1 {
-            return Err(format!("they are {} clusters", clusters.len()));
+            return Err(not_yet!("they are {} clusters", clusters.len()));
         }
         if ids.len() != members as usize {
-            return Err(format!("{} members answer, promised {members}", ids.len()));
+            return Err(not_yet!("{} members answer, promised {members}", ids.len()));
         }
         let common_leader = leaders.first().filter(|_| leaders.len() == 1);
         let leader = common_leader.and_then(|leader| self.members.iter().find(|member| member.id == **leader));
-        leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
+        leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| not_yet!("they follow no common leader"))
     }
 
     /// The members as one group, whose expected number of members is `size`.
@@ -98,7 +102,7 @@ impl EtcdStatus {
         let leader = self.elected();
         let elected = self.members.iter().find(|member| Some(member.pod()) == leader.as_deref());
         let members = self.members.iter().map(|member| member.to_status(elected));
-        Group { problem: self.leader(size).err(), ..Group::of_everything(members.collect()) }
+        Group { problem: self.leader(size).err().map(|why| why.to_string()), ..Group::of_everything(members.collect()) }
     }
 }
 
@@ -123,21 +127,21 @@ mod tests {
     fn members_are_one_cluster_where_all_follow_one_of_them() {
         for (members, expected) in [
             (&[("c", "1", "2", 7), ("c", "2", "2", 7), ("c", "3", "2", 7)][..], Ok("etcd-1".to_owned())),
-            (&[("c", "1", "1", 7), ("d", "2", "2", 7), ("e", "3", "3", 7)], Err("they are 3 clusters".to_owned())),
-            (&[("c", "1", "2", 7), ("c", "2", "2", 7)], Err("2 members answer, promised 3".to_owned())),
+            (&[("c", "1", "1", 7), ("d", "2", "2", 7), ("e", "3", "3", 7)], Err(not_yet!("they are 3 clusters"))),
+            (&[("c", "1", "2", 7), ("c", "2", "2", 7)], Err(not_yet!("2 members answer, promised 3"))),
             (
                 &[("c", "1", "2", 7), ("c", "2", "2", 7), ("c", "3", "0", 7)],
-                Err("they follow no common leader".to_owned()),
+                Err(not_yet!("they follow no common leader")),
             ),
             (
                 &[("c", "1", "0", 7), ("c", "2", "0", 7), ("c", "3", "0", 7)],
-                Err("they follow no common leader".to_owned()),
+                Err(not_yet!("they follow no common leader")),
             ),
         ] {
             assert_eq!(answer(members).leader(3), expected);
         }
         let text = r#"{"members": [{"endpoint": "http://etcd-0.etcd:2379", "error": "refused"}]}"#;
-        assert_eq!(EtcdStatus::parse(text).unwrap().leader(1), Err("etcd-0 does not answer: refused".to_owned()));
+        assert_eq!(EtcdStatus::parse(text).unwrap().leader(1), Err(not_yet!("etcd-0 does not answer: refused")));
     }
 
     #[test]

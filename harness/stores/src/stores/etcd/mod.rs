@@ -22,6 +22,7 @@ use answers::EtcdStatus;
 use async_trait::async_trait;
 use gauntlet_checks::input::Model;
 use gauntlet_checks::judge::Tolerance;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::{StatusQuery, Store, StoreKind};
 use gauntlet_model::contract::store_settings::Etcd;
@@ -71,7 +72,7 @@ impl Driver for Etcd {
 #[async_trait]
 impl TestData for Etcd {
     /// etcd has settled once all members follow one leader, since the leader serves all reads.
-    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), NotYet> {
         let members = tolerance::members(agent.members().ctx.overlay_contract(), agent.members().store);
         EtcdStatus::parse(&agent.peers().await?)?.leader(members).map(drop)
     }

@@ -38,7 +38,7 @@ impl Replicated for Etcd {
     async fn status(&self, question: Question<'_>) -> Status {
         let answer = match question.peers().await.and_then(|text| EtcdStatus::parse(&text)) {
             Ok(answer) => answer,
-            Err(why) => return Status::unknown(why),
+            Err(why) => return Status::unknown(why.to_string()),
         };
         let members = question.members;
         let group = answer.group(tolerance::members(members.ctx.overlay_contract(), members.store));

@@ -6,6 +6,7 @@ use crate::driver::survey::{Answer, Group, Shape, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_model::contract::store_settings::StoreSettings;
 use k8s_openapi::api::core::v1::Pod;
 use serde::Deserialize;
@@ -18,7 +19,7 @@ struct Facts {
 
 #[async_trait]
 impl Survey for Etcd {
-    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered> {
         described::by_agent(members, pod).await
     }
 

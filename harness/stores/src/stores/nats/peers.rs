@@ -1,6 +1,7 @@
 //! Parses the JetStream client's report on the servers, and on each stream and consumer as seen by its leader. Does no
 //! I/O.
 
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_model::contract::store_settings::NameNotCovered;
 use gauntlet_recording::status::{Group, Health, Holds, Member, Role};
 use serde::Deserialize;
@@ -86,8 +87,9 @@ impl Follower {
 impl Peers {
     /// # Errors
     /// The text cannot be parsed.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("cannot parse the peer state: {error}"))
+    pub fn parse(text: &str) -> Result<Self, Unanswered> {
+        serde_json::from_str(text)
+            .map_err(|error| Unanswered::Unexpected(format!("cannot parse the peer state: {error}")))
     }
 
     /// Members whose certificates lack the host names that clients use.

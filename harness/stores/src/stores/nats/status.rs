@@ -40,7 +40,7 @@ impl Replicated for JetStream {
         let test_stream = question.clients.map(RunningClients::test_stream).unwrap_or_default();
         match question.peers().await.and_then(|text| Peers::parse(&text)) {
             Ok(peers) => status_of(self, &peers, &test_stream, question.members.names()),
-            Err(why) => Status::unknown(why),
+            Err(why) => Status::unknown(why.to_string()),
         }
     }
 

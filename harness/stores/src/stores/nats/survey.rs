@@ -6,11 +6,11 @@ use crate::driver::survey::{Answer, Group, Shape, StoreWithoutPvc, Survey};
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::forward::{self, Port};
 use gauntlet_findings::findings;
 use gauntlet_manifests::list;
-use gauntlet_model::contract::store_settings::CoreNats;
-use gauntlet_model::contract::store_settings::{NameNotCovered, StoreSettings};
+use gauntlet_model::contract::store_settings::{CoreNats, NameNotCovered, StoreSettings};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde::Deserialize;
@@ -43,12 +43,14 @@ struct Facts {
 
 #[async_trait]
 impl Survey for JetStream {
-    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered> {
         let mut answer = described::by_agent(members, pod).await?;
         // Only the monitoring port shows the routes of a server with `no_advertise`, and those of a leaf node.
         answer.links = answer.links.filter(|links| !links.is_empty());
         if let Some(settings) = fetch_monitoring(members, pod, "/varz").await {
-            let routes = fetch_monitoring(members, pod, "/routez").await.ok_or("it does not list its routes")?;
+            let routes = fetch_monitoring(members, pod, "/routez")
+                .await
+                .ok_or_else(|| Unanswered::Unexpected("it does not list its routes".to_owned()))?;
             add_monitoring_data(&mut answer, &settings, &routes);
         }
         Ok(answer)

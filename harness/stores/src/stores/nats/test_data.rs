@@ -4,6 +4,7 @@ use super::JetStream;
 use super::peers::Peers;
 use crate::driver::test_data::{Agent, TestData};
 use async_trait::async_trait;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::status::{Group, Health, Holds};
 
@@ -21,7 +22,7 @@ impl TestData for JetStream {
 
     /// Checks that no replica of the system's streams is missing or lagging. Streams that do not exist are ignored,
     /// since waiting would not make them appear.
-    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), NotYet> {
         let peers = Peers::parse(&agent.peers().await?)?;
         let streams = peers.streams.iter().filter(|stream| self.streams.contains(&stream.own.name));
         let mut groups = streams.flat_map(|stream| peers.groups(stream, Holds::Stream(stream.own.name.clone())));
@@ -29,7 +30,7 @@ impl TestData for JetStream {
             let lagging = group.members.iter().find(|member| member.health == Health::Lagging);
             group.shortfall().or(lagging.map(|member| format!("{}: {} lags", group.name, member.pod)))
         };
-        groups.find_map(lag).map_or(Ok(()), Err)
+        groups.find_map(lag).map(NotYet).map_or(Ok(()), Err)
     }
 
     fn streams(&self) -> &[String] {

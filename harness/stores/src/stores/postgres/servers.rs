@@ -1,6 +1,7 @@
 //! Queries each PostgreSQL server directly, since a Service or proxy in front of them reaches only one.
 
 use crate::driver::Members;
+use gauntlet_cluster::exec::Unanswered;
 use std::time::Duration;
 
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
@@ -12,7 +13,7 @@ const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 ///
 /// # Errors
 /// The query failed.
-pub async fn query(members: Members<'_>, pod: &str, sql: &str) -> Result<String, String> {
+pub async fn query(members: Members<'_>, pod: &str, sql: &str) -> Result<String, Unanswered> {
     let pod_cli = members.cli(pod);
     match query_with(members, pod_cli, pod, sql).await {
         Err(_) if pod_cli != members.store.cli => query_with(members, &members.store.cli, pod, sql).await,
@@ -20,7 +21,7 @@ pub async fn query(members: Members<'_>, pod: &str, sql: &str) -> Result<String,
     }
 }
 
-async fn query_with(members: Members<'_>, cli: &[String], pod: &str, sql: &str) -> Result<String, String> {
+async fn query_with(members: Members<'_>, cli: &[String], pod: &str, sql: &str) -> Result<String, Unanswered> {
     let configured: Vec<&str> = cli.iter().map(String::as_str).collect();
     let cli = if configured.is_empty() { &PSQL[..] } else { &configured[..] };
     members.query(pod, &[cli, &["-XAtqc", sql]].concat(), ANSWERS_WITHIN).await

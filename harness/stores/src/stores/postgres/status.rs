@@ -4,6 +4,7 @@ use super::{Postgres, servers};
 use crate::driver::replicated::{Election, Question, Replicated};
 use async_trait::async_trait;
 use futures::future::join_all;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::store::Store;
 use gauntlet_recording::status::{Confirmation, Group, Health, Member, Position, Quorum, Role, Settings, Status};
@@ -31,7 +32,7 @@ impl Replicated for Postgres {
         let pods = question.members.names();
         let ask = async |pod: &String| {
             let row = question.unless_lost(pod, servers::query(question.members, pod, QUERY)).await;
-            row.and_then(|row| parse(pod, &row)).unwrap_or_else(|why| (Member::silent(pod, why), None))
+            row.and_then(|row| parse(pod, &row)).unwrap_or_else(|why| (Member::silent(pod, why.to_string()), None))
         };
         let (members, confirmations): (Vec<_>, Vec<_>) = join_all(pods.iter().map(ask)).await.into_iter().unzip();
         let confirmation = confirmations.into_iter().flatten().next();
@@ -50,12 +51,13 @@ impl Replicated for Postgres {
 }
 
 /// Parses a row of `psql --tuples-only --no-align`. For a primary, also returns how replicas confirm its writes.
-fn parse(pod: &str, row: &str) -> Result<(Member, Option<Confirmation>), String> {
+fn parse(pod: &str, row: &str) -> Result<(Member, Option<Confirmation>), Unanswered> {
     let fields: Vec<&str> = row.trim().split('|').collect();
     let [recovers @ ("t" | "f"), started, receiver, confirming, commit, log, offset] = fields[..] else {
-        return Err(format!("unexpected result of the status query: {}", row.trim()));
+        return Err(Unanswered::Unexpected(format!("unexpected result of the status query: {}", row.trim())));
     };
-    let replicas = confirming.parse().map_err(|_| format!("{confirming} is not a number of replicas"))?;
+    let replicas =
+        confirming.parse().map_err(|_| Unanswered::Unexpected(format!("{confirming} is not a number of replicas")))?;
     let confirmation = Confirmation { replicas, are_awaited: !["off", "local"].contains(&commit) };
     let (role, health) = match (recovers, receiver) {
         ("f", _) => (Role::Primary, Health::InSync),

@@ -8,6 +8,7 @@ use crate::driver::Members;
 use crate::driver::survey::{Answer, Group, Role, Shape, Survey};
 use crate::stores::candidates::ANSWERS_WITHIN;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_findings::findings;
 use k8s_openapi::api::core::v1::{Pod, Service};
 use kube::ResourceExt;
@@ -39,7 +40,7 @@ pub struct PostgresSurvey;
 impl Survey for PostgresSurvey {
     /// Tries both a query and a script, since a standby's container may have no credentials, and an image may have no
     /// shell. If neither works, the server is assumed to be a primary, and must then accept a write.
-    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered> {
         let name = pod.name_any();
         let query_output = servers::query(members, &name, QUERY).await;
         let script_output = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;

@@ -104,7 +104,7 @@ async fn ask(question: Question<'_>, pod: &str) -> Answer {
     let nodes = Nodes(question.members);
     match question.unless_lost(pod, nodes.view(pod)).await {
         Ok(view) => Answer { member: live::member(pod, &nodes.replication(pod).await), view: Some(view) },
-        Err(why) => Answer { member: Member::silent(pod, why), view: None },
+        Err(why) => Answer { member: Member::silent(pod, why.to_string()), view: None },
     }
 }
 

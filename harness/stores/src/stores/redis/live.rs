@@ -2,6 +2,7 @@
 
 use super::topology::Topology;
 use crate::driver::Members;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_recording::status::{Health, Member, Position, Role};
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The node does not respond.
-    pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, String> {
+    pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, Unanswered> {
         let mut command: Vec<&str> = self.0.cli(pod).iter().map(String::as_str).collect();
         command.extend(question);
         self.0.query(pod, &command, ANSWERS_WITHIN).await
@@ -31,7 +32,7 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The node does not answer.
-    pub async fn view(&self, pod: &str) -> Result<Topology, String> {
+    pub async fn view(&self, pod: &str) -> Result<Topology, Unanswered> {
         Topology::parse(&self.query(pod, &["CLUSTER", "NODES"]).await?)
     }
 
@@ -44,7 +45,7 @@ impl Nodes<'_> {
     ///
     /// # Errors
     /// The node does not answer.
-    pub async fn replication(&self, pod: &str) -> Result<String, String> {
+    pub async fn replication(&self, pod: &str) -> Result<String, Unanswered> {
         self.query(pod, &["INFO", "replication"]).await
     }
 }
@@ -62,10 +63,10 @@ fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// Builds a member's status from its answer to `INFO replication`.
-pub fn member(pod: &str, info: &Result<String, String>) -> Member {
+pub fn member(pod: &str, info: &Result<String, Unanswered>) -> Member {
     let info = match info {
         Ok(info) => info,
-        Err(why) => return Member::silent(pod, why),
+        Err(why) => return Member::silent(pod, why.to_string()),
     };
     let field = |name: &str| field(info, name);
     let (role, health) = match (field("role"), field("master_link_status"), field("master_sync_in_progress")) {

@@ -4,7 +4,7 @@ use super::live::ANSWERS_WITHIN;
 use super::recognition::{recognise, sentinel_of};
 use crate::driver::Members;
 use futures::future::join_all;
-use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::exec::{ContainerRef, Unanswered};
 use gauntlet_manifests::container::Container;
 use gauntlet_manifests::{Manifest, Manifests};
 use gauntlet_model::contract::store::Part;
@@ -73,9 +73,9 @@ impl Sentinels<'_> {
         let silent = Sentinel { pod: pod.to_owned(), container: part.container.clone(), ..Sentinel::default() };
         let view = match self.view(pod, part).await {
             Ok(view) => view,
-            Err(why) => return (Sentinel { problem: Some(why), ..silent }, None),
+            Err(why) => return (Sentinel { problem: Some(why.to_string()), ..silent }, None),
         };
-        let has_quorum = self.has_quorum(pod, part, &view.name).await == Ok(true);
+        let has_quorum = self.has_quorum(pod, part, &view.name).await;
         let problem = if !view.is_primary_healthy
             || self.0.pod_at(&view.host).is_some_and(|pod| servers.primaries() != [pod])
         {
@@ -125,29 +125,23 @@ impl Sentinels<'_> {
 
     /// # Errors
     /// The Sentinel does not answer, or monitors no primary.
-    async fn view(&self, pod: &str, part: &Part) -> Result<View, String> {
+    async fn view(&self, pod: &str, part: &Part) -> Result<View, Unanswered> {
         let answer = self.query(pod, part, &["SENTINEL", "MASTERS"]).await?;
-        View::parse(&answer).ok_or_else(|| format!("the Sentinel in {pod} names no primary: {}", answer.trim()))
+        View::parse(&answer)
+            .ok_or_else(|| Unanswered::Unexpected(format!("the Sentinel in {pod} names no primary: {}", answer.trim())))
     }
 
-    /// Whether this Sentinel reaches enough other Sentinels to fail over the primary called `name`.
-    ///
-    /// # Errors
-    /// The Sentinel does not answer.
-    async fn has_quorum(&self, pod: &str, part: &Part, name: &str) -> Result<bool, String> {
-        match self.query(pod, part, &["SENTINEL", "CKQUORUM", name]).await {
-            Ok(answer) if answer.starts_with("OK") => Ok(true),
-            Ok(answer) | Err(answer) if answer.contains("NOQUORUM") => Ok(false),
-            Ok(answer) | Err(answer) => Err(answer),
-        }
+    /// Whether the Sentinel says that it reaches its quorum.
+    async fn has_quorum(&self, pod: &str, part: &Part, name: &str) -> bool {
+        self.query(pod, part, &["SENTINEL", "CKQUORUM", name]).await.is_ok_and(|answer| answer.starts_with("OK"))
     }
 
-    async fn query(&self, pod: &str, part: &Part, question: &[&str]) -> Result<String, String> {
+    async fn query(&self, pod: &str, part: &Part, question: &[&str]) -> Result<String, Unanswered> {
         let place = ContainerRef { namespace: self.0.namespace(), pod, container: &part.container };
         let mut command: Vec<&str> = part.cli.iter().map(String::as_str).collect();
         command.extend(question);
         let answer = self.0.query_in(place, &command, ANSWERS_WITHIN).await;
-        answer.map_err(|why| format!("the Sentinel in {pod} does not answer: {why}"))
+        answer.map_err(|why| Unanswered::Failed(format!("the Sentinel in {pod} does not answer: {why}")))
     }
 }
 

@@ -9,6 +9,7 @@ use crate::driver::survey::{Answer, Group, Role, Server, Shape, Survey, untestab
 use crate::driver::{Members, bind};
 use crate::stores::described;
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_findings::findings;
 use gauntlet_model::contract::store_settings::StoreSettings;
 use k8s_openapi::api::core::v1::Pod;
@@ -40,7 +41,7 @@ pub struct RedisSurvey;
 
 #[async_trait]
 impl Survey for RedisSurvey {
-    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, Unanswered> {
         described::by_agent(members, pod).await
     }
 

@@ -4,6 +4,9 @@ use super::{Cluster, Sentinel, Single};
 use crate::driver::replicated::NoCli;
 use crate::driver::test_data::{Agent, TestData};
 use async_trait::async_trait;
+use gauntlet_cluster::exec::Unanswered;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_findings::Finding;
 use gauntlet_histories::history::SLOTS;
 use gauntlet_model::contract::store::Store;
@@ -35,20 +38,20 @@ impl TestData for Cluster {
         (full < self.primaries as usize).then(|| format!("{full} of {} shards hold keys of every type", self.primaries))
     }
 
-    async fn takes_data(&self, agent: &dyn Agent) -> Result<(), String> {
+    async fn takes_data(&self, agent: &dyn Agent) -> Result<(), NotYet> {
         let slots = view(agent).await?["writable_slots"].as_u64().unwrap_or(0);
-        if slots == u64::from(SLOTS) { Ok(()) } else { Err(format!("{slots} of {SLOTS} slots take writes")) }
+        if slots == u64::from(SLOTS) { Ok(()) } else { Err(not_yet!("{slots} of {SLOTS} slots take writes")) }
     }
 
-    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
+    async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), NotYet> {
         let moving: Vec<String> =
             view(agent).await?["nodes"].as_array().into_iter().flatten().filter_map(moving).collect();
-        if moving.is_empty() { Ok(()) } else { Err(moving.join("; ")) }
+        if moving.is_empty() { Ok(()) } else { Err(NotYet(moving.join("; "))) }
     }
 }
 
-async fn view(agent: &dyn Agent) -> Result<Value, String> {
-    serde_json::from_str(&agent.run("cluster-view").await?).map_err(|error| error.to_string())
+async fn view(agent: &dyn Agent) -> Result<Value, Unanswered> {
+    serde_json::from_str(&agent.run("cluster-view").await?).map_err(|error| Unanswered::Unexpected(error.to_string()))
 }
 
 /// Why a node may still receive data: it is loading its files, or syncing from its primary.

@@ -1,5 +1,6 @@
 //! One node's view of its cluster (`CLUSTER NODES`), and what several views agree on.
 
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_histories::history::SLOTS;
 use std::collections::BTreeMap;
 
@@ -30,11 +31,11 @@ impl Topology {
     ///
     /// # Errors
     /// A line does not describe a node.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let nodes: Result<Vec<Node>, String> =
+    pub fn parse(text: &str) -> Result<Self, Unanswered> {
+        let nodes: Result<Vec<Node>, Unanswered> =
             text.lines().map(str::trim).filter(|line| !line.is_empty()).map(parse_node).collect();
         let nodes = nodes?;
-        if nodes.is_empty() { Err("no nodes".to_owned()) } else { Ok(Self { nodes }) }
+        if nodes.is_empty() { Err(Unanswered::Unexpected("no nodes".to_owned())) } else { Ok(Self { nodes }) }
     }
 
     /// Primaries that serve slots.
@@ -62,10 +63,10 @@ impl Topology {
     }
 }
 
-fn parse_node(line: &str) -> Result<Node, String> {
+fn parse_node(line: &str) -> Result<Node, Unanswered> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [id, address, flags, primary, _, _, _, _, slots @ ..] = words.as_slice() else {
-        return Err(format!("not a line of CLUSTER NODES: {line}"));
+        return Err(Unanswered::Unexpected(format!("not a line of CLUSTER NODES: {line}")));
     };
     // ip:port@bus[,hostname[,aux=…]]
     let mut parts = address.split(',');
@@ -88,9 +89,10 @@ fn parse_node(line: &str) -> Result<Node, String> {
     })
 }
 
-fn parse_slots(word: &str) -> Result<(u16, u16), String> {
+fn parse_slots(word: &str) -> Result<(u16, u16), Unanswered> {
     let (from, to) = word.split_once('-').unwrap_or((word, word));
-    let number = |text: &str| text.parse::<u16>().map_err(|_| format!("not a range of slots: {word}"));
+    let number =
+        |text: &str| text.parse::<u16>().map_err(|_| Unanswered::Unexpected(format!("not a range of slots: {word}")));
     Ok((number(from)?, number(to)?))
 }
 

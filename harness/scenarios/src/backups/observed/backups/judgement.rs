@@ -100,7 +100,7 @@ impl<'a> Observed<'a> {
         if let Err(why) = &self.before[index]
             && round == Round::Second
         {
-            self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.clone() });
+            self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.to_string() });
         }
         let before = self.before[index].as_ref().ok()?;
         let is_other_of_same_kind =
@@ -191,7 +191,7 @@ impl<'a> Observed<'a> {
 
     fn why_unreadable(&self, store: &Store) -> Option<String> {
         match self.sources.iter().position(|source| source.name() == store.name.value) {
-            Some(index) => self.before[index].clone().err(),
+            Some(index) => self.before[index].as_ref().err().map(ToString::to_string),
             None => Some(format!("Gauntlet's client cannot use {}", store.name.value)),
         }
     }
@@ -260,7 +260,7 @@ impl<'a> Observed<'a> {
         let (before, after) = match (&self.before[index], &self.after[index]) {
             (Ok(before), Ok(after)) => (before, after),
             (Err(why), _) | (_, Err(why)) => {
-                self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.clone() });
+                self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.to_string() });
                 return None;
             }
         };

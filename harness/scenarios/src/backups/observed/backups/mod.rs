@@ -19,6 +19,7 @@ use crate::backups::procedure::{Backups, Round};
 use async_trait::async_trait;
 use futures::future::join_all;
 use gauntlet_checks::backup_survival::Listing;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Error, built_in_check};
 use gauntlet_model::Situation;
@@ -36,8 +37,8 @@ pub struct Observed<'a> {
     /// The stores that the CronJobs may back up.
     sources: Vec<Source<'a>>,
     /// What each source held before and after the Jobs of this round, in the order of `sources`.
-    before: Vec<Result<Contents, String>>,
-    after: Vec<Result<Contents, String>>,
+    before: Vec<Result<Contents, Unanswered>>,
+    after: Vec<Result<Contents, Unanswered>>,
 }
 
 impl<'a> Observed<'a> {

@@ -119,7 +119,7 @@ fn login(ctx: &ScenarioContext, store: &Store, refusal: Option<String>, changed:
 /// Reads the store until it holds what was read `before`, or the time is up.
 async fn read_back(ctx: &ScenarioContext, store: &Store, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
     let look = async || {
-        let read = Read::new(before, dataset.dump().await);
+        let read = Read::new(before, dataset.dump().await.map_err(|why| why.to_string()));
         let is_same = read.compare().is_ok_and(|comparison| comparison.is_same());
         if is_same { Ok(read) } else { Err(read) }
     };

@@ -223,7 +223,7 @@ impl IngressRoute<'_> {
         self.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
             Ok((Outcome::Failed, finding)) => check.failed(finding),
             Ok(_) => first,
-            Err(message) => check.inconclusive(RequestFailed { url: url.to_owned(), message }),
+            Err(why) => check.inconclusive(RequestFailed { url: url.to_owned(), message: why.to_string() }),
         });
     }
 }
