@@ -44,9 +44,6 @@ pub struct RequestArgs {
     /// Also print the response body.
     #[arg(long)]
     pub body: bool,
-    /// Send `{}` by `POST`, like a client that submits a job.
-    #[arg(long, conflicts_with_all = ["idle", "preflight"])]
-    pub post: bool,
 }
 
 /// Sends one request.
@@ -68,7 +65,6 @@ async fn http(args: &RequestArgs) -> Result<Response> {
         builder.resolve(&host, args.at).redirect(reqwest::redirect::Policy::none()).timeout(REQUEST_TIMEOUT + delay)
     })?;
     let request = match &args.preflight {
-        None if args.post => client.post(url).header(header::CONTENT_TYPE, "application/json").body("{}"),
         None => client.get(url),
         Some(origin) => client
             .request(Method::OPTIONS, url)

@@ -78,7 +78,6 @@ pub struct PipelineConfig {
     pub status: Request,
     /// Terminal job states, case-insensitive.
     pub final_states: Vec<String>,
-    pub workers: u32,
 }
 
 /// The settings that apply to all requests to an HTTP API. Most fields are documented under `records` in the contract.
@@ -138,12 +137,7 @@ impl Default for Config {
 
 impl Default for PipelineConfig {
     fn default() -> Self {
-        Self {
-            submit: Request::default(),
-            status: Request::default(),
-            final_states: vec!["succeeded".into()],
-            workers: 2,
-        }
+        Self { submit: Request::default(), status: Request::default(), final_states: vec!["succeeded".into()] }
     }
 }
 

@@ -19,6 +19,9 @@ use super::recorder::{Completion, Recorder};
 use super::{Client, Workers};
 use crate::lifecycle;
 
+/// Number of workers that submit jobs.
+const SUBMITTERS: u32 = 2;
+
 /// Number of concurrent job lookups.
 const CONCURRENCY: usize = 16;
 
@@ -132,7 +135,7 @@ impl Client for PipelineClient {
         })
         .await?;
         let mut workers = Workers::new();
-        for process in 0..self.pipeline.workers {
+        for process in 0..SUBMITTERS {
             workers.spawn(self.clone().work(recorder.clone(), process, running.clone()));
         }
         Ok(workers)

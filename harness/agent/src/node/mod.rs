@@ -64,9 +64,6 @@ pub struct ServeArgs {
     /// The run's id. At startup, only faults left by this run's agents are healed.
     #[arg(long)]
     run: String,
-    /// Path of the node's procfs.
-    #[arg(long, default_value = "/proc")]
-    proc: PathBuf,
 }
 
 const SOCKET: &str = "/run/gauntlet/node.sock";
@@ -161,7 +158,7 @@ impl Node {
             std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
         }
         Ok(Self {
-            proc: args.proc.clone(),
+            proc: PathBuf::from("/proc"),
             crashes: Mutex::new(Crashes::new(args.kept_down.clone())),
             pauses: Mutex::new(Pauses::new(args.kept_down.with_extension("paused"))),
             faults: Mutex::new(Faults::new(&args.run)?),

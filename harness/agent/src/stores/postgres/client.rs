@@ -33,6 +33,9 @@ use crate::stores::postgres::link::{self, with_cause};
 use accounts::{ACCOUNTS, BALANCE};
 use session::Session;
 
+/// Number of workers that insert rows, each on its own connection.
+const INSERT_WORKERS: u32 = 2;
+
 /// Number of transfer workers. More than one, so that they contend for locks.
 const ACCOUNT_WORKERS: u32 = 2;
 
@@ -42,14 +45,11 @@ pub struct PostgresConfig {
     /// The name of the table for inserted rows, which may contain lowercase letters, digits and `_`. It is also the
     /// prefix of the other tables' names. The tables are created if they are missing, and dropped after the final read.
     pub table: String,
-    /// The number of workers that insert rows, each on its own connection. This does not include the workers for other
-    /// operations.
-    pub workers: u32,
 }
 
 impl Default for PostgresConfig {
     fn default() -> Self {
-        Self { table: "gauntlet".into(), workers: 2 }
+        Self { table: "gauntlet".into() }
     }
 }
 
@@ -150,12 +150,11 @@ impl Client for PostgresClient {
         recorder.expect(OperationGroup::reads("postgres"));
         recorder.expect(OperationGroup::transactions("postgres"));
         let mut workers = Workers::new();
-        let insert_workers = self.config.workers;
-        for process in 0..insert_workers {
+        for process in 0..INSERT_WORKERS {
             workers.spawn(self.clone().insert(recorder.clone(), process, running.clone()));
         }
-        workers.spawn(registers::work(self.clone(), recorder.clone(), insert_workers, running.clone()));
-        for process in insert_workers + 2..insert_workers + 2 + ACCOUNT_WORKERS {
+        workers.spawn(registers::work(self.clone(), recorder.clone(), INSERT_WORKERS, running.clone()));
+        for process in INSERT_WORKERS + 2..INSERT_WORKERS + 2 + ACCOUNT_WORKERS {
             workers.spawn(accounts::work(self.clone(), recorder.clone(), process, running.clone()));
         }
         workers.spawn(async move {

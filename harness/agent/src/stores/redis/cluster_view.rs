@@ -15,6 +15,8 @@ use super::router::{Range, Router};
 /// The prefix of the keys that test whether a slot range accepts writes. They expire after a minute.
 const PREFIX: &str = "gauntlet-view";
 
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
 #[derive(Debug, Serialize)]
 pub struct View {
     /// Every configured node, in order.
@@ -32,12 +34,12 @@ pub struct NodeView {
     pub master_link_status: Option<String>,
 }
 
-/// Queries the nodes that the environment names. `timeout` applies to each query.
+/// Queries the nodes that the environment names.
 ///
 /// # Errors
 /// The environment names no cluster.
-pub async fn view(timeout: Duration) -> Result<View> {
-    let router = Router::from_env(timeout)?;
+pub async fn view() -> Result<View> {
+    let router = Router::from_env(QUERY_TIMEOUT)?;
     ensure!(router.settings.is_cluster(), "REDIS_CLUSTER_ADDRESSES is not set; it names the nodes to query");
     let nodes = join_all(router.settings.cluster.iter().map(|node| node_view(&router, node))).await;
     // If no node returns a slot map, there are no ranges to write to.

@@ -20,7 +20,6 @@ use crate::stores::credentials::prefixed;
 use anyhow::Result;
 use clap::Subcommand;
 use gauntlet_recording::dataset::keys::OWN;
-use std::time::Duration;
 
 pub(super) use client::RedisClient as Client;
 pub(super) use rights::CredentialsTrial;
@@ -53,11 +52,7 @@ pub enum Command {
         members: Vec<String>,
     },
     /// Print the state of each node of the cluster, and how many slots accept a write.
-    ClusterView {
-        /// Timeout of one query to one node, in milliseconds.
-        #[arg(long, default_value_t = 2000)]
-        timeout_ms: u64,
-    },
+    ClusterView,
 }
 
 pub(super) async fn run(command: Command) -> Result<()> {
@@ -70,8 +65,6 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Wipe => dataset::wipe().await,
         Command::Describe { address } => output::json(&super::closed::or_closed(describe::describe(&address).await)?),
         Command::Probe { members } => probe::probe(&members).await,
-        Command::ClusterView { timeout_ms } => {
-            output::json(&cluster_view::view(Duration::from_millis(timeout_ms)).await?)
-        }
+        Command::ClusterView => output::json(&cluster_view::view().await?),
     }
 }

@@ -29,14 +29,15 @@ use crate::settings::env;
 use crate::stores::credentials::prefixed;
 use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
+/// The number of workers that publish. Each has one message in flight at a time.
+const PUBLISHERS: u32 = 4;
+
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct NatsConfig {
     /// The stream, created if missing, and the subject to publish to.
     pub stream: String,
     pub subject: String,
-    /// The number of workers that publish. Each has one message in flight at a time.
-    pub workers: u32,
     /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
     /// consumed.
     pub consumer: Option<String>,
@@ -52,7 +53,6 @@ impl Default for NatsConfig {
         Self {
             stream: "GAUNTLET".into(),
             subject: "gauntlet.data".into(),
-            workers: 4,
             consumer: None,
             order: vec![],
             core_servers: None,
@@ -99,7 +99,7 @@ impl NatsClient {
             js,
             stream: self.config.stream.clone(),
             durable,
-            first_process: self.config.workers,
+            first_process: PUBLISHERS,
             pause: self.pause,
             op_timeout: self.op_timeout,
         })
@@ -191,7 +191,7 @@ impl Client for NatsClient {
             lifecycle::retry_until_reached("the consumer", timeout, &running, || consumer_client.consumer()).await?;
             workers.spawn(consumer_client.run(running.clone()));
         }
-        for process in 0..self.config.workers {
+        for process in 0..PUBLISHERS {
             workers.spawn(self.clone().work(js.clone(), recorder.clone(), process, running.clone()));
         }
         Ok(workers)
