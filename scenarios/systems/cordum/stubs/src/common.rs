@@ -27,6 +27,9 @@ pub const SYS: (&str, &str) = ("CORDUM_SYS", "sys.>");
 /// How often a dependency is probed; the probe timeout is a multiple of this.
 const WATCH_PERIOD: Duration = Duration::from_secs(1);
 
+/// How long a dependency may be down before the health check fails.
+const HEALTH_GRACE: Duration = Duration::from_secs(60);
+
 /// How long JetStream may take to answer, or to acknowledge a message.
 const NATS_ANSWER: Duration = Duration::from_secs(3);
 
@@ -64,7 +67,7 @@ impl Common {
             stop,
             leaving,
             last_client,
-            health: Arc::new(Health::new(millis("HEALTH_GRACE_MS", 60_000)?)),
+            health: Arc::new(Health::new(HEALTH_GRACE)),
             metrics: Arc::new(Metrics::default()),
             startup: millis("STARTUP_DEADLINE_MS", 60_000)?,
         })

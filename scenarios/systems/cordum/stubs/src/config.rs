@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use gauntlet_agent::settings::env;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -82,16 +81,11 @@ fn fits(pattern: &str, topic: &str) -> bool {
     }
 }
 
-/// Reads the file that `variable` names, or `/etc/cordum/<file>`. A missing file means defaults.
+/// Reads a configuration file. A missing file means defaults.
 ///
 /// # Errors
 /// The file exists but cannot be read or parsed.
-pub fn read<T: DeserializeOwned + Default>(variable: &str, file: &str) -> Result<T> {
-    let path = env(variable).unwrap_or_else(|| format!("/etc/cordum/{file}"));
-    read_file(Path::new(&path))
-}
-
-fn read_file<T: DeserializeOwned + Default>(path: &Path) -> Result<T> {
+pub fn read<T: DeserializeOwned + Default>(path: &Path) -> Result<T> {
     let text = match std::fs::read_to_string(path) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(T::default()),
@@ -122,9 +116,9 @@ mod tests {
     fn unknown_key_is_an_error_and_a_missing_file_is_not() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("timeouts.yaml");
-        assert_eq!(read_file::<Timeouts>(&path).unwrap().reconciler_interval_seconds, 5);
+        assert_eq!(read::<Timeouts>(&path).unwrap().reconciler_interval_seconds, 5);
         std::fs::write(&path, "runing_timeout_seconds: 3").unwrap();
-        let error = format!("{:#}", read_file::<Timeouts>(&path).unwrap_err());
+        let error = format!("{:#}", read::<Timeouts>(&path).unwrap_err());
         assert!(error.contains("timeouts.yaml") && error.contains("runing_timeout_seconds"), "{error}");
     }
 }

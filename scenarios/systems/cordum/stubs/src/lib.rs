@@ -22,19 +22,21 @@
 //! | `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_PASSWORD`, `REDIS_TLS_CA`, `_CERT`, `_KEY` | all but dashboard | one server (`redis://redis:6379`), or a cluster |
 //! | `SAFETY_KERNEL_ADDR` | gateway, scheduler | `host:port` (`cordum-safety-kernel:50051`) |
 //! | `GATEWAY_URL` | dashboard | (`http://cordum-api-gateway:8081`) |
-//! | `POOLS_FILE`, `TIMEOUTS_FILE`, `SAFETY_FILE` | scheduler, safety kernel | (`/etc/cordum/pools.yaml`, `timeouts.yaml`, `safety.yaml`) a missing file means defaults, a malformed one exit code 1 |
+//! | `SAFETY_FILE` | safety kernel | its policy (`/etc/cordum/safety.yaml`) |
 //! | `JOB_DURATION_MS` | scheduler | how long the work of a job takes (20) |
 //! | `ANSWER_DELAY_MS` | gateway | how much longer each answer of its API takes (0) |
 //! | `CONFIG_REFRESH_MS` | gateway | how often it looks whether its configuration is still cached in Redis (5000) |
-//! | `HEALTH_GRACE_MS` | all | how long a dependency may be down before the health check fails (60000) |
 //! | `STARTUP_DEADLINE_MS` | all | how long to try to reach dependencies before exiting with code 1 (60000) |
 //! | `STARTUP_DELAY_MS` | all | delay before startup (0) |
 //! | `DRAIN_MS` | all | how long to go on serving after TERM (2000), and up to 6 s more while clients still connect |
 //! | `HTTP_ADDR`, `METRICS_ADDR`, `GRPC_ADDR` | all | listen elsewhere than on the documented ports |
 //!
+//! The scheduler reads `pools.yaml` and `timeouts.yaml` in `/etc/cordum`. For these files and the policy, a missing
+//! file means defaults, and a malformed one exit code 1.
+//!
 //! Ports open once all dependencies are reached. `/health` serves as both readiness and liveness probe: it responds as
 //! long as the process runs, its body gives the state of every dependency, and its status is 503 only when one has been
-//! down for longer than the grace period, so that a failover does not restart its clients. On SIGTERM a service keeps
+//! down for longer than a minute, so that a failover does not restart its clients. On SIGTERM a service keeps
 //! serving for `DRAIN_MS`, for clients that are still routed to it, then finishes the work in flight. None of them
 //! writes to a file system.
 

@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::future::Future;
+use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll};
@@ -44,7 +45,8 @@ pub struct EvaluateReply {
 /// # Errors
 /// A malformed policy, Redis or NATS out of reach, a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
-    let policy: Policy = config::read("SAFETY_FILE", "safety.yaml")?;
+    let file = env("SAFETY_FILE").unwrap_or_else(|| "/etc/cordum/safety.yaml".into());
+    let policy: Policy = config::read(Path::new(&file))?;
     let _redis = common.redis().await?;
     let _nats = common.jetstream("cordum-safety-kernel").await?;
     let kernel = Kernel { policy: Arc::new(policy) };

@@ -1,6 +1,7 @@
 //! The scheduler: takes jobs from JetStream and ends each of them once. Replicas share one durable consumer; one of
 //! them, the leader, also ends jobs that ran too long.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -32,8 +33,8 @@ const CONSUMERS_RESTORED_WITHIN: Duration = Duration::from_secs(3);
 /// # Errors
 /// Malformed configuration, Redis or NATS out of reach, or a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
-    let timeouts: Timeouts = config::read("TIMEOUTS_FILE", "timeouts.yaml")?;
-    let pools: Pools = config::read("POOLS_FILE", "pools.yaml")?;
+    let timeouts: Timeouts = config::read(Path::new("/etc/cordum/timeouts.yaml"))?;
+    let pools: Pools = config::read(Path::new("/etc/cordum/pools.yaml"))?;
     let (redis, settings) = common.redis().await?;
     let js = common.jetstream("cordum-scheduler").await?;
     let (ends, _) = common.redis_as("redis for ends").await?;
