@@ -56,7 +56,6 @@ mod tests {
                 preflight: None,
                 cookie: None,
                 body: false,
-                post: false,
             };
             let answer = send(&args).await.unwrap();
             assert_eq!((answer.status, answer.is_delayed), (status, delay.is_some()));

@@ -82,7 +82,7 @@ impl<'a> LiveInjector<'a> {
         for condition in conditions {
             let Condition::NewPrimary(name) = condition else { continue };
             let found = roles::primaries(experiment, &victims::workload(experiment.ctx, name)?).await;
-            primaries.insert(name.as_str(), found.map_err(Error::harness)?);
+            primaries.insert(name.as_str(), found.map_err(|NotYet(why)| Error::harness(why))?);
         }
         let parts = step.faults.iter().map(|_| tokio::sync::Mutex::default()).collect();
         Ok(Self { experiment, step, selection, stage, terms, check, primaries, parts, state: Mutex::default() })
@@ -150,7 +150,7 @@ impl<'a> LiveInjector<'a> {
         let Some(before) = self.primaries.get(name).filter(|_| matches!(condition, Condition::NewPrimary(_))) else {
             return self.is_ready(name, &ctx.view().snapshot());
         };
-        let now = roles::primaries(self.experiment, &workload).await.map_err(NotYet)?;
+        let now = roles::primaries(self.experiment, &workload).await?;
         if now.iter().all(|pod| before.contains(pod)) { Err(not_yet!("no other member is a primary")) } else { Ok(()) }
     }
 }

@@ -1,6 +1,8 @@
 //! Finds the pods that have a role at this moment.
 
 use super::running::RunningExperiment;
+use gauntlet_cluster::not_yet;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_faults::target::Target;
@@ -18,7 +20,7 @@ use kube::ResourceExt;
 pub(super) async fn primaries(
     experiment: &RunningExperiment<'_>,
     workload: &WorkloadRef,
-) -> Result<Vec<String>, String> {
+) -> Result<Vec<String>, NotYet> {
     let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
     // If the store has no failover, its primary is always in the store's first workload.
@@ -33,18 +35,18 @@ pub(super) async fn primaries(
         return Ok(pods(ctx, only).iter().map(|victim| victim.pod.name_any()).collect());
     }
     let found = question(experiment, workload)?.status().await.primaries();
-    if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
+    if found.is_empty() { Err(not_yet!("no member of {} is a primary", workload.name)) } else { Ok(found) }
 }
 
 /// Prepares a status query to the store of a workload.
-fn question<'a>(experiment: &'a RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
+fn question<'a>(experiment: &'a RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Question<'a>, NotYet> {
     let store = store_of(experiment.ctx, workload);
-    let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
-    Ok(Question::new(Members::new(experiment.ctx, store).map_err(|error| error.message)?).through(&experiment.fleet))
+    let store = store.ok_or_else(|| not_yet!("{} runs no store that clients can use", workload.name))?;
+    Ok(Question::new(Members::new(experiment.ctx, store)?).through(&experiment.fleet))
 }
 
 /// The Sentinels of a workload's store, each with its container.
-async fn sentinels(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
+async fn sentinels(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, NotYet> {
     let status = question(experiment, workload)?.in_full().status().await;
     let workloads = experiment.ctx.current_workloads();
     let in_namespace = workloads.iter().filter(|other| other.namespace == workload.namespace);
@@ -68,9 +70,9 @@ pub(super) struct VictimSearch<'a> {
 impl VictimSearch<'_> {
     /// # Errors
     /// No pod has the role now.
-    pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
+    pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, NotYet> {
         let ctx = self.experiment.ctx;
-        let workload = target.workload().map(|name| workload(ctx, name)).transpose().map_err(|error| error.message)?;
+        let workload = target.workload().map(|name| workload(ctx, name)).transpose()?;
         let workloads = match (target, &workload) {
             (Target::Primary(_) | Target::Replica(_) | Target::Majority(_), Some(workload)) => members(ctx, workload),
             (_, Some(workload)) => vec![workload.clone()],
@@ -122,9 +124,9 @@ fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
 }
 
 /// Chooses `count` of the candidates by the seed, preferring ready pods.
-fn choose(mut candidates: Vec<Victim>, count: usize, seed: Seed) -> Result<Vec<Victim>, String> {
+fn choose(mut candidates: Vec<Victim>, count: usize, seed: Seed) -> Result<Vec<Victim>, NotYet> {
     if candidates.len() < count {
-        return Err(format!("{} of {count} such pods run and can be hit", candidates.len()));
+        return Err(not_yet!("{} of {count} such pods run and can be hit", candidates.len()));
     }
     let first = seed.within("victim", 0..=candidates.len() as u32 - 1);
     candidates.rotate_left(first as usize);

@@ -10,10 +10,11 @@ use futures::{FutureExt, StreamExt};
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef, Output};
 use gauntlet_cluster::host_command::{Ended, HostCommand};
-use gauntlet_cluster::ownership;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::ready::{all_containers, pod_problem};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::watches;
+use gauntlet_cluster::{not_yet, ownership};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::target::Target;
 use gauntlet_faults::victims::{self, Victim, refers_to};
@@ -51,7 +52,7 @@ pub(super) async fn exec(
             let look = || pods(experiment, target);
             let found = match experiment.ctx.poll_until("a pod for the command", retry_limits.timeout, look).await {
                 Ok(found) => found,
-                Err(late) => return Ok(Err(why_none_runs(experiment.ctx, target, late.last_seen))),
+                Err(late) => return Ok(Err(why_none_runs(experiment.ctx, target, late.last_seen.0))),
             };
             for victim in &found {
                 if let Err(why) = exec_in(experiment, exec, victim, retry_limits.timeout).await? {
@@ -74,7 +75,7 @@ fn why_none_runs(ctx: &ScenarioContext, target: &Target, last_seen: String) -> S
 }
 
 /// The pods in which to run a command. A pod that is given by name may be one that the test itself has created.
-async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec<Victim>, String> {
+async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec<Victim>, NotYet> {
     let ctx = experiment.ctx;
     let Target::Pod(name) = target else {
         // With `all`, a pod in which the command cannot run must not be silently left out.
@@ -90,7 +91,7 @@ async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec
         refers_to(name, &namespace, &pod.name_any()).then_some(Victim { workload, pod, container: None })
     });
     let running: Vec<Victim> = named.filter(Victim::is_running).collect();
-    if running.is_empty() { Err("it does not exist, or no container of it runs".to_owned()) } else { Ok(running) }
+    if running.is_empty() { Err(not_yet!("it does not exist, or no container of it runs")) } else { Ok(running) }
 }
 
 async fn exec_in(
