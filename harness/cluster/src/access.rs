@@ -144,9 +144,6 @@ impl Access {
 
     /// Discovers the API's kinds with aggregated discovery. With per-group discovery, one group whose CRD is being
     /// deleted or whose server is down would hide all others.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn kinds(&self) -> Result<Discovery, kube::Error> {
         match Discovery::new(self.client.clone()).run_aggregated().await {
             Ok(kinds) => Ok(kinds),
@@ -170,9 +167,6 @@ impl Access {
     }
 
     /// The API server's version, for example `v1.36.0`.
-    ///
-    /// # Errors
-    /// The API does not answer.
     pub async fn version(&self) -> Result<String, Error> {
         let response = timeout(ANSWERS_WITHIN, self.client.apiserver_version()).await;
         match response {

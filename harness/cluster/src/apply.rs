@@ -89,9 +89,6 @@ pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) 
 }
 
 /// Dry-runs the objects and returns those that the API would refuse as invalid. Nothing is applied.
-///
-/// # Errors
-/// The API does not answer.
 pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<Vec<Refusal>, Error> {
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
         Ok(_) => Ok(vec![]),
@@ -106,9 +103,6 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
 /// Dry-runs objects that another program, such as Helm, is going to create. A temporary refusal, for example by a
 /// webhook that is not reachable yet, is retried, so that the program does not run into it. Returns the API's warnings
 /// if all objects are accepted. Lasting refusals are not an error here, because the program reports them.
-///
-/// # Errors
-/// The API does not answer.
 pub async fn dry_run_until_admitted(access: &Access, run: &str, objects: Vec<Value>) -> Result<ApiWarnings, Error> {
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
         Err(NotApplied::Refused { .. }) => Ok(ApiWarnings::new()),
@@ -118,9 +112,6 @@ pub async fn dry_run_until_admitted(access: &Access, run: &str, objects: Vec<Val
 
 /// Deletes objects, ignoring those that do not exist. On a shared cluster, an object with a run label is deleted only
 /// if the live object belongs to that run: another owner's object of the same name may have existed first.
-///
-/// # Errors
-/// An API request failed.
 pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
     if objects.is_empty() {
         return Ok(());

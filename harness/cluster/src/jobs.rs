@@ -61,9 +61,6 @@ pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<S
 }
 
 /// Creates a Job.
-///
-/// # Errors
-/// An API request failed.
 pub async fn create(access: &Access, namespace: &str, job: Value) -> Result<(), Error> {
     match create_in(access, namespace, job).await? {
         true => Ok(()),
@@ -84,9 +81,6 @@ async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool,
 
 /// Fetches a Job and removes the fields that the cluster added, so that the Job can be created again. Returns `None` if
 /// it does not exist.
-///
-/// # Errors
-/// An API request failed.
 pub async fn rerunnable(access: &Access, namespace: &str, name: &str) -> Result<Option<Value>, Error> {
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     let job = api.get_opt(name).await.with_api_context(|| format!("cannot get job {name}"))?;

@@ -19,9 +19,6 @@ const MEBIBYTE: u128 = 1 << 20;
 /// Changes the pods' requests and limits as little as possible to satisfy the LimitRanges of their namespaces. The pods
 /// do not simply take a LimitRange's defaults, because those are usually larger and would use up quota that the system
 /// under test needs.
-///
-/// # Errors
-/// The LimitRanges cannot be listed.
 pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value>, Error> {
     let api: Api<LimitRange> = Api::all(access.client.clone());
     let ranges = api.list(&ListParams::default()).await.with_context(|| "cannot list LimitRanges")?;

@@ -41,17 +41,11 @@ pub fn is_given_up(pod: &Pod) -> bool {
 
 /// Deletes pods as taint-based eviction would, without waiting for the toleration period. They stay terminating until
 /// their node responds.
-///
-/// # Errors
-/// An API request failed.
 pub async fn give_up(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     try_join_all(pods.iter().map(|pod| delete(access, pod, None))).await.map(drop)
 }
 
 /// Removes a pod without waiting for its node, as `kubectl delete --force` does.
-///
-/// # Errors
-/// The API request failed.
 pub async fn force_delete(access: &Access, pod: &Pod) -> Result<(), Error> {
     delete(access, pod, Some(0)).await
 }
@@ -62,9 +56,6 @@ async fn delete(access: &Access, pod: &Pod, grace_period_seconds: Option<u32>) -
 }
 
 /// Deletes the pod with this uid, and never a replacement with the same name. Returns whether the pod still existed.
-///
-/// # Errors
-/// The API request failed.
 pub async fn delete_pod(
     access: &Access,
     (namespace, name): (&str, &str),

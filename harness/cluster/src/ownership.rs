@@ -37,9 +37,6 @@ pub fn short(run: &str) -> &str {
 const MAX_NAME_LENGTH: usize = 63;
 
 /// The ids of the runs that have objects on the cluster, taken from the run labels of namespaces.
-///
-/// # Errors
-/// Namespaces cannot be listed.
 pub async fn runs(access: &Access) -> Result<BTreeSet<String>, Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let found = api.list(&ListParams::default().labels(RUN_LABEL)).await.with_context(|| "cannot list namespaces")?;

@@ -97,9 +97,6 @@ impl Signers {
 }
 
 /// A self-signed certificate for one host name, followed by its key, in PEM.
-///
-/// # Errors
-/// Key generation failed.
 pub fn self_signed(host: &str) -> Result<String, Error> {
     let made = rcgen::generate_simple_self_signed([host.to_owned()])
         .with_context(|| format!("cannot create a certificate for {host}"))?;

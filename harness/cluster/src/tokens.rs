@@ -44,9 +44,6 @@ pub struct Keys(KeyPair);
 static PROCESS_KEYS: LazyLock<Result<Keys, String>> = LazyLock::new(|| Keys::new().map_err(|error| error.message));
 
 /// The key that this process's deployments trust as the issuer's.
-///
-/// # Errors
-/// Key generation failed.
 pub fn own() -> Result<&'static Keys, Error> {
     PROCESS_KEYS.as_ref().map_err(Error::harness)
 }

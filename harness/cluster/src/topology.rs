@@ -33,9 +33,6 @@ pub enum Zones {
 
 /// Puts the `workers` into zones, and takes the control plane nodes out of all topology spreads. `objects` are the
 /// manifests that will be deployed.
-///
-/// # Errors
-/// An API request failed.
 pub async fn arrange(access: &Access, workers: &[String], zones: Zones, objects: &[Value]) -> Result<(), Error> {
     let api: Api<Node> = Api::all(access.client.clone());
     let nodes = crate::nodes::list(access).await?;

@@ -65,9 +65,6 @@ const AT_ONCE: usize = 64;
 
 /// Submits the objects, and returns the server's answer for each. The Namespaces and RuntimeClasses that the objects
 /// name are assumed to exist. Objects of undefined custom kinds are skipped, and duplicates are not reported.
-///
-/// # Errors
-/// The server does not answer.
 pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
     let stage = |object: &Value| EARLY_STAGES.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
     let mut answers_by_index = vec![Ok(Value::Null); objects.len()];

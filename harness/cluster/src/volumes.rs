@@ -9,9 +9,6 @@ use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::json;
 
 /// Returns the desired number of replicas of a StatefulSet.
-///
-/// # Errors
-/// The API request failed.
 pub async fn replicas(access: &Access, namespace: &str, stateful_set: &str) -> Result<i32, Error> {
     let api: Api<StatefulSet> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get(stateful_set).await;
@@ -37,9 +34,6 @@ pub fn pvcs_of(pod: &Pod) -> Vec<String> {
 }
 
 /// The uid and phase of a PVC; `None` if it does not exist.
-///
-/// # Errors
-/// The API request failed.
 pub async fn pvc(access: &Access, namespace: &str, name: &str) -> Result<Option<(String, String)>, Error> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(access.client.clone(), namespace);
     let found = api.get_opt(name).await;

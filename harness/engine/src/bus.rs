@@ -67,9 +67,6 @@ pub struct Bus {
 
 impl Bus {
     /// Creates `events.jsonl` at `path` and starts the consumers. They receive events redacted by `redactor`.
-    ///
-    /// # Errors
-    /// The file cannot be created.
     pub fn start(path: &Path, consumers: Vec<Box<dyn Consumer>>, redactor: Redactor) -> Result<Self, Error> {
         let file = File::create(path).with_context(|| format!("cannot create {}", path.display()))?;
         let (sender, receiver) = channel();

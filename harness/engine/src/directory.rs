@@ -87,9 +87,6 @@ pub struct RunRecord {
 
 impl RunRecord {
     /// `provider` is the key of the run's provider; `keep` is whether its clusters are retained.
-    ///
-    /// # Errors
-    /// The record cannot be created.
     pub fn create(state_dir: &Path, run: &RunId, provider: &str, keep: bool) -> Result<Self, Error> {
         let path = runs(state_dir).join(run.as_str());
         let doing = || format!("cannot create the run record {}", path.display());
@@ -104,9 +101,6 @@ impl RunRecord {
     }
 
     /// Opens the run's fault journal.
-    ///
-    /// # Errors
-    /// The journal cannot be opened.
     pub fn journal(&self) -> Result<Journal, Error> {
         Journal::open(&self.path.join("journal.jsonl")).map_err(|error| {
             let path = self.path.display();

@@ -92,9 +92,6 @@ impl ScenarioContext {
 
     /// Writes a fault to the journal and injects it. The verdict is inconclusive unless the fault's effect and its
     /// healing are proven.
-    ///
-    /// # Errors
-    /// The fault could not be injected.
     pub async fn inject(&self, disturbance: Arc<dyn Disturbance>, control: Control) -> Result<Ongoing, Error> {
         self.end_undisturbed().await;
 
@@ -128,9 +125,6 @@ impl ScenarioContext {
     }
 
     /// Heals a fault.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
     pub async fn heal(&self, ongoing: &mut Ongoing) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         self.observe(|observations| observations.faults[ongoing.index].healing_ms = Some(now_ms()));

@@ -23,9 +23,6 @@ const INPUTS: &str = "check-inputs.jsonl.gz";
 pub type ClientHistories = BTreeMap<String, (String, History)>;
 
 /// Writes a history and returns the file name.
-///
-/// # Errors
-/// The file cannot be written.
 pub fn write(directory: &Path, client: &str, text: &str) -> Result<String, Error> {
     let name = format!("{client}.jsonl.gz");
     write_compressed(&directory.join(&name), text)?;
@@ -58,9 +55,6 @@ fn decompressed(path: &Path) -> std::io::Result<String> {
 }
 
 /// Appends a redacted check input, as a separate gzip member.
-///
-/// # Errors
-/// The file cannot be written.
 pub fn save_input(directory: &Path, saved: &SavedInput, redactor: &Redactor) -> Result<(), Error> {
     let path = directory.join(INPUTS);
     let doing = || format!("cannot write {}", path.display());
@@ -75,9 +69,6 @@ pub fn save_input(directory: &Path, saved: &SavedInput, redactor: &Redactor) -> 
 pub type SavedInputs = (Vec<SavedInput>, BTreeMap<String, History>);
 
 /// Loads a scenario's saved inputs for a recheck; `None` if there are none. `format` is that of the run's events.
-///
-/// # Errors
-/// A file cannot be read.
 pub fn saved_inputs(directory: &Path, format: Format) -> Result<Option<SavedInputs>, Error> {
     let Some(inputs) = read_inputs(directory, format)? else { return Ok(None) };
     let mut histories = BTreeMap::new();
@@ -89,9 +80,6 @@ pub fn saved_inputs(directory: &Path, format: Format) -> Result<Option<SavedInpu
 }
 
 /// Rewrites a scenario's inputs and their histories in the current format.
-///
-/// # Errors
-/// A file cannot be read or written.
 pub fn convert(directory: &Path, format: Format) -> Result<(), Error> {
     let Some(inputs) = read_inputs(directory, format)? else { return Ok(()) };
     for name in history_files(&inputs) {

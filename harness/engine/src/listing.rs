@@ -12,9 +12,6 @@ const MUTANTS: &str = "mutants";
 
 /// Lists the files in a system's directory with their digests, in the format of `sha256sum`. Hidden files, mutants,
 /// files that git ignores and the report directories of earlier runs are left out.
-///
-/// # Errors
-/// The directory cannot be read.
 pub fn checksums(system: &Path) -> Result<String, Error> {
     let mut files = BTreeMap::new();
     if system.as_os_str().is_empty() {

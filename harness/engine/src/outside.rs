@@ -52,9 +52,6 @@ struct Entrances {
 
 impl ScenarioContext {
     /// Resolves the addresses of Ingress and Gateway hosts. Endpoints that no controller serves get no requests.
-    ///
-    /// # Errors
-    /// An API request fails.
     pub(crate) async fn find_ways_in(&mut self) -> Result<(), Error> {
         if !self.endpoints.iter().any(Endpoint::is_outside) {
             return Ok(());

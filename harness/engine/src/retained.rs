@@ -32,9 +32,6 @@ fn file(state_dir: &Path, cluster: &str) -> PathBuf {
 }
 
 /// Records why a cluster is retained, in one line.
-///
-/// # Errors
-/// The note cannot be written.
 pub fn note(state_dir: &Path, cluster: &str, why: &str) -> Result<(), Error> {
     let doing = || format!("cannot record why cluster {cluster} is retained");
     std::fs::create_dir_all(state_dir.join("kept")).with_context(doing)?;
@@ -47,9 +44,6 @@ pub fn why(state_dir: &Path, cluster: &str) -> Option<String> {
 }
 
 /// All retained clusters by id, with their reasons.
-///
-/// # Errors
-/// The notes cannot be listed.
 pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
     let directory = state_dir.join("kept");
     let entries = match std::fs::read_dir(&directory) {
@@ -66,9 +60,6 @@ pub(crate) fn is_of(id: &str, run: &str) -> bool {
 }
 
 /// Removes the notes of a run whose clusters are deleted.
-///
-/// # Errors
-/// The notes cannot be listed.
 pub fn forget_run(state_dir: &Path, run: &str) -> Result<(), Error> {
     all(state_dir)?.keys().filter(|id| is_of(id, run)).for_each(|id| forget(state_dir, id));
     Ok(())

@@ -212,9 +212,6 @@ impl Scaled {
     }
 
     /// Removes the load and leaves scaling down to the autoscaler.
-    ///
-    /// # Errors
-    /// The cluster does not respond.
     pub async fn remove_load(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
@@ -222,9 +219,6 @@ impl Scaled {
     /// Scales the workload back to its original replica count, and replaces the load of an active [`LoadPods`] fault
     /// with a new load. `cpu` and `memory` are percentages of the pods' resource requests. Healing the fault also
     /// removes the new load.
-    ///
-    /// # Errors
-    /// The cluster does not respond.
     pub async fn replace_load(
         &self,
         cluster: &dyn gauntlet_cluster::Cluster,

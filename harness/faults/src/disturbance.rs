@@ -87,18 +87,12 @@ pub trait Disturbance: Listed + Send + Sync {
     }
 
     /// Injects the fault, first recording the state that the proofs compare with.
-    ///
-    /// # Errors
-    /// The fault could not be injected.
     async fn inject(&self, ctx: &FaultContext) -> Result<(), Error>;
 
     /// Waits for proof that the fault took effect.
     async fn took_effect(&self, ctx: &FaultContext) -> Proven;
 
     /// Heals the fault. Idempotent, and safe if the fault was never injected. By default there is nothing to heal.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
     async fn heal(&self, _cluster: &dyn Cluster) -> Result<(), Error> {
         Ok(())
     }
@@ -109,9 +103,6 @@ pub trait Disturbance: Listed + Send + Sync {
     }
 
     /// Heals a fault whose scenario has ended, possibly in the middle of injecting or healing it.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
         self.heal(cluster).await
     }

@@ -39,9 +39,6 @@ impl Injected {
     }
 
     /// Heals the fault. The proof is a step of its own, since another fault may hide the recovery.
-    ///
-    /// # Errors
-    /// The fault could not be healed.
     pub async fn heal(&self) -> Result<(), Error> {
         self.disturbance.heal(self.ctx.cluster.as_ref()).await?;
         self.ctx.journal.healed(self.id)

@@ -44,9 +44,6 @@ struct State {
 
 impl Journal {
     /// Creates a journal, or opens an existing one for appending. Only one process may have it open.
-    ///
-    /// # Errors
-    /// The file cannot be opened.
     pub fn open(path: &Path) -> Result<Self, Error> {
         let doing = || format!("cannot open the fault journal {}", path.display());
         let lines = complete_lines(path)?;

@@ -34,9 +34,6 @@ pub fn still_open(journal: &Journal) -> Result<Vec<Open>, Error> {
 }
 
 /// Like [`still_open`], but continues past damaged lines.
-///
-/// # Errors
-/// The file cannot be read.
 pub fn readable(journal: &Journal) -> Result<ReadableJournal, Error> {
     let mut open = BTreeMap::new();
     let mut damaged = Vec::new();

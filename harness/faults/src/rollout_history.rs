@@ -21,9 +21,6 @@ const REVISION: &str = "deployment.kubernetes.io/revision";
 const HASH: &str = "pod-template-hash";
 
 /// Rolls a Deployment back. Returns a finding if a rollback is not possible.
-///
-/// # Errors
-/// An API request failed.
 pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<Option<Finding>, Error> {
     let request_error =
         |error: &kube::Error| Error::harness(format!("cannot roll back {namespace}/{name}: {}", error_message(error)));

@@ -154,9 +154,6 @@ fn summary(results: &[Audited]) -> String {
 }
 
 /// Renders JUnit XML with a test case for each mutant, and for each run of a scenario on the healthy deployment.
-///
-/// # Errors
-/// XML serialization failed.
 pub fn junit(system: &str, results: &[Audited]) -> Result<String, String> {
     let mut suite = TestSuite::new(format!("gauntlet.audit.{system}"));
     for audited in results {
@@ -195,9 +192,6 @@ struct Page<'a> {
 }
 
 /// Renders an HTML report with every result, unexpected results first.
-///
-/// # Errors
-/// The template failed to render.
 pub fn html(system: &str, all: &[Audited]) -> Result<String, String> {
     let word = |exit| match exit {
         ExitCode::Passed => "passed",

@@ -41,9 +41,6 @@ pub(crate) fn without_attachments(text: &str) -> String {
 }
 
 /// Renders a JUnit file with a single error. CI systems see this file if Gauntlet ends before it has a result.
-///
-/// # Errors
-/// XML serialization failed.
 pub fn unfinished() -> Result<String, String> {
     let message = "Gauntlet ended before it had a result; see its output for the reason";
     let mut suite = TestSuite::new("gauntlet");
@@ -52,9 +49,6 @@ pub fn unfinished() -> Result<String, String> {
 }
 
 /// Renders the XML. `directory` is the run's directory.
-///
-/// # Errors
-/// XML serialization failed.
 pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     let project = std::env::var_os("CI_PROJECT_DIR").map_or_else(|| PathBuf::from("."), PathBuf::from);
     let directory = &attachment_directory(directory, &project);

@@ -10,9 +10,6 @@ pub trait Reporter: Send {
     fn event(&mut self, _record: &Record, _run: &RunModel) {}
 
     /// Called once after the last event.
-    ///
-    /// # Errors
-    /// The report could not be written.
     fn finish(&mut self, run: &RunModel) -> Result<(), String>;
 }
 

@@ -40,9 +40,6 @@ pub struct JunitArgs {
 impl JunitArgs {
     /// Creates the file and its directory before the command starts its work. Until the results are written, the file
     /// reports an error, so that a CI system never reads the results of an earlier command.
-    ///
-    /// # Errors
-    /// The file cannot be written.
     pub fn create(&self) -> Result<(), Error> {
         self.write(junit::unfinished)
     }

@@ -32,9 +32,6 @@ use gauntlet_findings::{Error, ExitCode};
 use std::path::{Path, PathBuf};
 
 /// Runs the requested subcommand.
-///
-/// # Errors
-/// The subcommand failed.
 pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
     console::set_format(cli.command.format());
     cli.command.grant()?;

@@ -87,9 +87,6 @@ impl<'a> TestDataset<'a> {
     }
 
     /// Deletes all data with the store's own commands.
-    ///
-    /// # Errors
-    /// The store refuses.
     pub async fn wipe(&self) -> Result<(), Error> {
         self.run("wipe").await.map(drop).map_err(|why| self.error("delete the data of", why))
     }

@@ -14,9 +14,6 @@ static CONTENTS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/contents.defl
 
 /// Writes the bundled systems below `cache` and returns their directory. Unchanged files are not rewritten, so that
 /// concurrent processes do not interfere.
-///
-/// # Errors
-/// A file cannot be written.
 pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _unpacking = ONE_AT_A_TIME.lock();

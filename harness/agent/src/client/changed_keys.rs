@@ -53,9 +53,6 @@ pub fn reply(step: &Step, values: Vec<String>) -> Reply {
 /// Runs the worker until it is cancelled, with a `pause` after each operation. The pause should be short enough for
 /// this worker to complete operations about as often as the client's other workers. Scenarios wait for a number of
 /// successes from each group of operations, so a slow worker would delay them.
-///
-/// # Errors
-/// The history cannot be written.
 pub async fn work(
     mut keys: impl Keys,
     store: &str,
@@ -95,9 +92,6 @@ fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
 }
 
 /// Records the final state of the keys. Gives up at the first key that cannot be read `within` the time limit.
-///
-/// # Errors
-/// The history cannot be read or written.
 pub async fn read_back(mut keys: impl Keys, recorder: &Recorder, within: Duration) -> Result<()> {
     for unsettled_key in unsettled(&recorder.history()?) {
         let deadline = Instant::now() + within;

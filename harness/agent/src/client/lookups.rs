@@ -17,9 +17,6 @@ const LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Looks up the names and records the answers, until the client stops. While all operations succeed, no lookups are
 /// made, so that they do not affect DNS caches.
-///
-/// # Errors
-/// The history cannot be written.
 pub async fn watch(names: Vec<String>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
     let mut failed = recorder.unsuccessful();
     while running.run_until_cancelled(sleep(LOOKUP_INTERVAL)).await.is_some() {

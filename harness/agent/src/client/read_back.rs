@@ -45,9 +45,6 @@ pub async fn values<F: Future<Output = Result<Values>>>(
 }
 
 /// The keys that the history has a write for.
-///
-/// # Errors
-/// The history cannot be read.
 pub fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
     let written = recorder.history()?.attempts.into_iter().filter_map(|attempt| match attempt.op {
         Operation::Write { key, .. } => Some(key),

@@ -164,9 +164,6 @@ impl Recorder {
     }
 
     /// Records the start of an operation as [`Self::invoke`] does, awaits `send`, and records the result.
-    ///
-    /// # Errors
-    /// The history cannot be written.
     pub async fn record(
         &self,
         process: u32,
@@ -210,9 +207,6 @@ impl Recorder {
     }
 
     /// Deletes this client's history files.
-    ///
-    /// # Errors
-    /// A file cannot be deleted.
     pub fn delete(&self) -> Result<()> {
         for path in self.files()? {
             std::fs::remove_file(&path).with_context(|| format!("{} could not be deleted", path.display()))?;

@@ -45,9 +45,6 @@ impl Sessions {
     }
 
     /// Stops a session, if it is open, and deletes its history.
-    ///
-    /// # Errors
-    /// The history cannot be deleted.
     pub async fn close(&self, name: &str) -> Result<()> {
         let Some(runner) = self.open.lock().remove(name) else { return Ok(()) };
         runner.stop().await;

@@ -26,9 +26,6 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 /// The calls that the pods of these manifests have tried since [`Cluster::forget_activity`].
-///
-/// # Errors
-/// The cluster does not answer.
 pub async fn observed(cluster: &dyn Cluster, manifests: &Manifests<'_>) -> Result<Graph, Error> {
     let workloads = declared::workloads(manifests);
     let namespaces = workloads.iter().map(|workload| workload.namespace).collect();

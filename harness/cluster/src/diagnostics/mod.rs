@@ -148,9 +148,6 @@ async fn collect_provider_diagnostics(scope: Scope<'_>, found: &Found, sink: &Si
 
 /// Registers the secrets in these namespaces with the redactor: values of Secrets, and secret values in ConfigMaps and
 /// pods.
-///
-/// # Errors
-/// The objects cannot be listed.
 pub async fn learn_secrets(access: &Access, redactor: &Redactor, namespaces: &BTreeSet<String>) -> Result<(), String> {
     let kinds =
         [ApiResource::erase::<Secret>(&()), ApiResource::erase::<ConfigMap>(&()), ApiResource::erase::<Pod>(&())];
@@ -174,9 +171,6 @@ async fn listed(access: &Access, namespace: &str, kind: &ApiResource) -> Result<
 }
 
 /// The namespaces that a run created, including those for clients.
-///
-/// # Errors
-/// The namespaces cannot be listed.
 pub async fn namespaces_of(access: &Access, run: &str) -> Result<Vec<String>, String> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let list = api.list(&ListParams::default().labels(&format!("{RUN_LABEL}={run}"))).await;

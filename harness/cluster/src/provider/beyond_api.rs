@@ -110,9 +110,6 @@ pub trait Volumes: Send + Sync {
 pub trait PodLoad: Send + Sync {
     /// Makes current and future pods with these labels use `percent` of their CPU request, and `memory_percent` of
     /// their memory request. The caller chooses the id; a load with the same id is replaced.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     async fn load(
         &self,
         id: &str,
@@ -123,9 +120,6 @@ pub trait PodLoad: Send + Sync {
     ) -> Result<(), Error>;
 
     /// Removes the load.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     async fn unload(&self, id: &str) -> Result<(), Error>;
 }
 
@@ -133,9 +127,6 @@ pub trait PodLoad: Send + Sync {
 #[async_trait]
 pub trait NodeLifecycle: Send + Sync {
     /// Powers a node off: its processes die and it stops reporting.
-    ///
-    /// # Errors
-    /// The node refuses.
     async fn stop(&self, node: &str) -> Result<(), Error>;
 
     /// Suspends all processes on a node without notice.
@@ -151,9 +142,6 @@ pub trait NodeLifecycle: Send + Sync {
     async fn disconnect(&self, node: &str) -> Result<(), Error>;
 
     /// Starts a stopped node, resumes a frozen one, or reconnects a disconnected one.
-    ///
-    /// # Errors
-    /// The node refuses.
     async fn bring_back(&self, node: &str) -> Result<(), Error>;
 }
 
@@ -162,29 +150,17 @@ pub trait NodeLifecycle: Send + Sync {
 #[async_trait]
 pub trait ApiLifecycle: Send + Sync {
     /// Stops the scheduler: from then on new pods wait for a node, until [`ApiLifecycle::start_api`].
-    ///
-    /// # Errors
-    /// The cluster refuses.
     async fn stop_scheduler(&self) -> Result<(), Error>;
 
     /// Stops the API server. Open connections are closed. New connections are refused or, if a proxy is in front of the
     /// API server, accepted and then closed.
-    ///
-    /// # Errors
-    /// The cluster refuses.
     async fn stop_api(&self) -> Result<(), Error>;
 
     /// Restarts the API server with its stored state, and the scheduler too.
-    ///
-    /// # Errors
-    /// The cluster refuses.
     async fn start_api(&self) -> Result<(), Error>;
 
     /// Whether the provider can confirm that no API server is running. This is needed only if a proxy in front of the
     /// API servers keeps accepting connections, because a connection attempt then does not show that they are stopped.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     async fn is_seen_stopped(&self) -> Result<bool, Error> {
         Ok(false)
     }

@@ -161,9 +161,6 @@ pub trait Provider: Send + Sync {
     }
 
     /// The ids of all existing clusters, including dead ones.
-    ///
-    /// # Errors
-    /// The clusters cannot be listed.
     fn ids(&self) -> Result<Vec<String>, Error>;
 
     /// Finds a running cluster by its id. Returns `None` if there is no such cluster.
@@ -273,17 +270,11 @@ pub trait Cluster: Send + Sync {
     }
 
     /// Clears the DNS cache of a simulated cluster. Does nothing on other clusters.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     async fn flush_dns_cache(&self) -> Result<(), Error> {
         Ok(())
     }
 
     /// Flushes all volume data to disk, on clusters where stopping a node would lose unflushed data.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     async fn sync_disks(&self) -> Result<(), Error> {
         Ok(())
     }

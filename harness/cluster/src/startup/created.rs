@@ -40,9 +40,6 @@ impl Search {
     /// Records the objects that exist already, so that the search ignores them. Call this before anything is deployed.
     /// If the cluster `is_reused` from an earlier run, existing workloads are not ignored, because the deployment's
     /// controllers may have created them.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn new(access: &Access, run: &str, is_reused: bool) -> Result<Self, Error> {
         let search = Self { run: run.to_owned(), preexisting_uids: BTreeSet::new() };
         let mut live = search.live(access).await?;
@@ -54,9 +51,6 @@ impl Search {
     /// The objects that exist in addition to the `applied` ones, without their status. Bare pods are [grouped into
     /// workloads](bare_pods::as_workloads). On a dedicated cluster, the namespaces of these workloads get the run's
     /// label, so that timelines and diagnostics include them.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn created(&self, access: &Access, applied: &[Manifest]) -> Result<Vec<Value>, Error> {
         let mut created = self.live(access).await?;
         created.retain(|manifest| custom::is_created(manifest, applied));

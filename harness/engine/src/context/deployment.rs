@@ -84,9 +84,6 @@ impl DeploymentContext {
     }
 
     /// The calls that pods have tried since the previous scenario on this cluster ended, or else since they started.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     pub async fn recent_calls(&self) -> Result<Graph, Error> {
         self.connections.observed().await
     }

@@ -117,9 +117,6 @@ impl ScenarioContext {
     /// Flushes to disk what the setup and earlier scenarios have written, so that a power loss in this scenario cannot
     /// lose those writes. The engine calls this before each plan of a scenario, unless the scenario needs a freshly
     /// started deployment.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     pub async fn sync_set_up(&self) -> Result<(), Error> {
         self.cluster().sync_disks().await
     }

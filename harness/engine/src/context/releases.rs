@@ -53,9 +53,6 @@ impl ScenarioContext {
     }
 
     /// Creates the release's missing prerequisites.
-    ///
-    /// # Errors
-    /// An API request fails.
     pub async fn prepare_release(&self, release: &Release) -> Result<(), Error> {
         let system = &release.system;
         prerequisites::complete(self.access(), &self.run, system.known_deployment()?, &system.directory).await?;
@@ -66,9 +63,6 @@ impl ScenarioContext {
     /// The objects of a release that the API would refuse. Objects of charts are not checked, because a Helm hook may
     /// first delete an object that cannot be updated. Argo CD hooks that are recreated on each sync are not checked
     /// either, because they are never updated in place.
-    ///
-    /// # Errors
-    /// The API does not answer.
     pub async fn release_refusals(&self, release: &Release) -> Result<Vec<Refusal>, Error> {
         let mut updated = self.without_charts(release, &release.objects);
         updated.retain(|object| !(sync::is_created_anew(object) && phases::is_synced(object, &release.system.inputs)));

@@ -181,9 +181,6 @@ impl Release {
     }
 
     /// Restores the changed fields. Does nothing if the Deployment was rolled back or deleted.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn restore(&self, access: &Access) -> Result<(), Error> {
         let before = match self.defect {
             Defect::Image => json!({"image": self.image}),

@@ -135,9 +135,6 @@ impl DatabaseMigration {
 
     /// Deletes the migration's Job, or reverts the change to its Deployment. Changes to the database schema are not
     /// undone, just as in a real rollback.
-    ///
-    /// # Errors
-    /// An API request failed.
     async fn remove(&self, access: &Access) -> Result<(), Error> {
         match self {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,

@@ -101,9 +101,6 @@ fn new_files(ctx: &LiveContext, file: &File) -> Result<BTreeMap<String, String>,
 }
 
 /// The certificate files of the Secrets in the workloads' namespaces.
-///
-/// # Errors
-/// The Secrets cannot be listed.
 pub async fn files(ctx: &LiveContext) -> Result<Vec<File>, Error> {
     let mut files = Vec::new();
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");

@@ -60,9 +60,6 @@ pub struct Canary {
 
 impl Canary {
     /// Probes the target once.
-    ///
-    /// # Errors
-    /// The probe could not be run.
     pub async fn probe(&self, ctx: &FaultContext) -> Result<ProbeResult, Error> {
         let container = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
         let probe_results =

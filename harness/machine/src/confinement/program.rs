@@ -93,9 +93,6 @@ impl Confined {
     }
 
     /// Writes a file into the program's directory, and returns the file's path.
-    ///
-    /// # Errors
-    /// The file cannot be written.
     pub fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<PathBuf, Error> {
         let file = self.directory.join(name);
         let doing = || format!("cannot write {}", file.display());

@@ -28,9 +28,6 @@ use askama::Template;
 use gauntlet_findings::terminal::without_controls;
 
 /// Renders the HTML.
-///
-/// # Errors
-/// The template failed to render.
 pub fn render(run: &RunModel) -> Result<String, String> {
     Ok(without_controls(&render_page(&view::HtmlReport::new(run))?))
 }

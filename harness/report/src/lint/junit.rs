@@ -10,9 +10,6 @@ const SUITE: &str = "gauntlet.lint";
 impl Report {
     /// A test case for each object with findings, for each thing that was not checked, and for each application that
     /// has neither findings nor gaps.
-    ///
-    /// # Errors
-    /// XML serialization failed.
     pub fn junit(&self) -> Result<String, String> {
         let mut suite = TestSuite::new(SUITE);
         let mut objects: BTreeMap<[&str; 2], Vec<&Located>> = BTreeMap::new();

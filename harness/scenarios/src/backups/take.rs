@@ -136,9 +136,6 @@ pub async fn job(ctx: &ScenarioContext, target: Target<'_>, name: &str) -> Resul
 }
 
 /// Runs a Job of the backup to its end; `None` when it did not end in time.
-///
-/// # Errors
-/// The Job could not be created.
 pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Value) -> Result<Option<Ended>, Error> {
     jobs::create(ctx.access(), target.namespace(), job).await?;
     Ok(await_end(ctx, target.namespace(), name, target.backup.within.0).await.ok())
@@ -162,9 +159,6 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
 }
 
 /// Lists all files and directories on the backup's PVC.
-///
-/// # Errors
-/// The PVC cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
     let pvc = target.pvc(ctx).await?;
     let listed = pvc.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;

@@ -193,9 +193,6 @@ impl<'a> ComponentPod<'a> {
     }
 
     /// Deletes the objects that `start` created.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         apply::delete(self.ctx.access(), &self.objects.iter().rev().cloned().collect::<Vec<Value>>()).await
     }

@@ -271,9 +271,6 @@ impl<'a> Fleet<'a> {
 
     /// Removes a client that can no longer do its work, so that its history is not checked. Records the result `why` in
     /// place of those checks.
-    ///
-    /// # Errors
-    /// The client does not respond.
     pub async fn dismiss(&self, name: &str, why: CheckResult) -> Result<(), Error> {
         if let Some(client) = self.client(name) {
             self.run_command(&client, "close").await?;
@@ -284,18 +281,12 @@ impl<'a> Fleet<'a> {
     }
 
     /// Stops the load. The clients' sessions stay open until [`Fleet::finish`].
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn stop(&self) -> Result<(), Error> {
         self.stopped_us.get_or_init(now_us);
         self.send_to_all("stop").await
     }
 
     /// The histories so far, by client name. They are not saved.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
     pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
         let mut histories = BTreeMap::new();
         for client in &self.clients() {
@@ -345,9 +336,6 @@ impl<'a> Fleet<'a> {
 
     /// Returns the number of successful operations of each client, in total and for each group of operations, such as
     /// those on one shard. The total alone would hide a group that is down.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn successes(&self) -> Result<Successes, Error> {
         let counts = try_join_all(self.clients().iter().map(async |client| {
             let status = self.status(client.name()).await.map_err(|why| Error::harness(why.to_string()))?;
@@ -358,36 +346,24 @@ impl<'a> Fleet<'a> {
     }
 
     /// Waits until every client has `more` further successes. Returns whether that happened before the deadline.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn progress(&self, more: u64, deadline: Duration) -> Result<bool, Error> {
         self.progress_of(|_| true, more, deadline).await
     }
 
     /// Waits until every Service has answered `more` requests. A timeout is not an error: the histories show which
     /// Service did not respond.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn await_services(&self, more: u64) -> Result<(), Error> {
         self.await_service_of(|name| name == SERVICES, more, SERVED_WITHIN).await
     }
 
     /// Waits until every client that writes is served again. A timeout is not an error: the histories show which client
     /// was not served.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn await_writers(&self, more: u64, deadline: Duration) -> Result<(), Error> {
         self.await_service_of(|name| name != SERVICES, more, deadline).await
     }
 
     /// Waits until each client whose name matches `is_wanted` has `more` further successes, or the deadline passes. A
     /// timeout is not an error, but causes diagnostics to be collected before the fault is healed.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn await_service_of(
         &self,
         is_wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -405,9 +381,6 @@ impl<'a> Fleet<'a> {
     }
 
     /// Like [`Fleet::progress`], for the clients whose names match `is_wanted`.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn progress_of(
         &self,
         is_wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -418,9 +391,6 @@ impl<'a> Fleet<'a> {
     }
 
     /// Like [`Fleet::progress_of`], but after a timeout the inner error names the clients that had too few successes.
-    ///
-    /// # Errors
-    /// A client does not answer.
     pub async fn await_progress(
         &self,
         is_wanted: impl Fn(&str) -> bool + Send + Sync,
@@ -500,9 +470,6 @@ impl<'a> Fleet<'a> {
 
     /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail. The report's
     /// charts omit these clients.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
     pub async fn finish_without_series(self) -> Result<Histories, Error> {
         self.send_to_all("stop").await?;
         let histories = self.so_far(|_| true, "all").await?;
@@ -511,9 +478,6 @@ impl<'a> Fleet<'a> {
 
     /// Fetches the histories so far of the clients whose names match `is_wanted`, while the clients keep running. They
     /// are saved in the scenario's directory, in files whose names include `part`.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
     pub(super) async fn so_far(&self, is_wanted: impl Fn(&str) -> bool + Send, part: &str) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
         let mut clients = self.clients();

@@ -79,9 +79,6 @@ impl<'a> Fleet<'a> {
 
     /// Checks that stores have their redundancy again and every client is served, and returns whether both checks
     /// passed.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
     pub async fn has_recovered(&self) -> Result<bool, Error> {
         let began = Instant::now();
         let (is_redundant, recovered) = tokio::join!(Box::pin(self.check_redundancy()), self.check_recovery());
@@ -111,9 +108,6 @@ impl<'a> Fleet<'a> {
     }
 
     /// Checks that every client is served, and returns the names of those that are.
-    ///
-    /// # Errors
-    /// A history could not be fetched.
     async fn check_recovery(&self) -> Result<Vec<String>, Error> {
         let within = |client| time_to_recover(self.ctx.overlay_contract(), client);
         let waits: Vec<_> =

@@ -43,9 +43,6 @@ pub struct Started<'a> {
 impl<'a> Started<'a> {
     /// Starts no clients, for an experiment in which only the steps are checked. With no load that could fail, the
     /// control always passes.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     pub async fn without_clients(ctx: &'a InspectionContext, load: Load) -> Result<Self, Error> {
         let fleet = Fleet::requesting(ctx, "inspection", load, vec![]).await?;
         let control = Control::Clean { finding: NoLoad.into() };

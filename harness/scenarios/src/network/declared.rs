@@ -38,9 +38,6 @@ pub struct Declared {
 
 impl Declared {
     /// Reads the deployment's connections. Call this before any probe, since a probe would look like a call by its pod.
-    ///
-    /// # Errors
-    /// The cluster does not answer.
     pub async fn read(ctx: &ScenarioContext) -> Result<Self, Error> {
         let mut graph = ctx.connections();
         graph.add(ctx.recent_calls().await?.edges().to_vec());

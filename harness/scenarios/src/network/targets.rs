@@ -55,9 +55,6 @@ pub fn external_hosts(ctx: &ScenarioContext) -> Vec<ExternalHost> {
 }
 
 /// Resolves every destination of a plan. A destination that the cluster lacks gets no `ways`.
-///
-/// # Errors
-/// An API request failed.
 pub async fn resolve(ctx: &ScenarioContext, plan: &Plan, members: &Members) -> Result<Vec<Resolved>, Error> {
     let mut resolved = Vec::new();
     for destination in &plan.destinations {

@@ -28,9 +28,6 @@ pub trait CommandLineProvider: Provider {
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error>;
 
     /// The Kubernetes version of the cluster, if the cluster exists before the run.
-    ///
-    /// # Errors
-    /// That cluster does not answer.
     async fn running_version(&self) -> Result<Option<String>, Error> {
         Ok(None)
     }

@@ -188,9 +188,6 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
 
 /// Finds the applications and overlays below a directory. `None` if the input is not a repository: it is a single
 /// overlay, or it contains nothing deployable.
-///
-/// # Errors
-/// The directory cannot be listed.
 pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Vec<Application>>, Error> {
     let is_searched = |path: &Path| options.is_exhaustive && (path.join(".git").exists() || path == options.here);
     let is_tree =
@@ -208,9 +205,6 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Vec<
 
 /// Returns the input as an application, together with the applications that its Flux and Argo CD objects deploy. `None`
 /// if the input has no such objects.
-///
-/// # Errors
-/// The repository cannot be listed.
 pub async fn follow(input: &Path, read: &Read, options: &Options<'_>) -> Result<Option<Vec<Application>>, Error> {
     if read.manifests.iter().all(|manifest| Tool::of(manifest).is_none()) {
         return Ok(None);

@@ -41,9 +41,6 @@ async fn policies(ctx: &LiveContext) -> Result<Vec<Value>, Error> {
 
 /// Deletes the NetworkPolicies that admit Gauntlet's clients. These policies outlive the clients, and must not be
 /// mistaken for the system's own.
-///
-/// # Errors
-/// The policies could not be deleted.
 pub async fn remove_policies(ctx: &LiveContext) -> Result<(), Error> {
     let doing = || "cannot remove the policies of earlier clients";
     let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));

@@ -87,9 +87,6 @@ impl<'a> ToolPod<'a> {
     }
 
     /// Deletes the pod, which would otherwise keep its node from being drained.
-    ///
-    /// # Errors
-    /// The API refuses.
     pub async fn remove(&self) -> Result<(), Error> {
         let pods = Api::<Pod>::namespaced(self.ctx.access().client.clone(), &self.namespace);
         let deleted = pods.delete(&self.name, &DeleteParams::default().grace_period(0)).await;
@@ -115,17 +112,11 @@ impl<'a> ToolPod<'a> {
 
     /// Like `exec`, but also passes `line` on stdin. Unlike arguments, stdin does not appear in the API server's audit
     /// log.
-    ///
-    /// # Errors
-    /// The command failed or timed out.
     pub async fn exec_with_line(&self, args: &[&str], line: &str, within: Duration) -> Result<String, Unanswered> {
         stdout_or_error(args, exec::exec_with_line(self.ctx.access(), self.place(), &command(args), line, within).await)
     }
 
     /// Like `exec`, for a read-only command that may be retried.
-    ///
-    /// # Errors
-    /// The command failed or timed out.
     pub async fn exec_read_only(&self, args: &[&str], within: Duration) -> Result<String, Unanswered> {
         stdout_or_error(args, exec::exec_read_only(self.ctx.access(), self.place(), &command(args), within).await)
     }

@@ -113,17 +113,11 @@ impl<'a> Members<'a> {
     }
 
     /// Runs a read-only command in a pod, and returns its output.
-    ///
-    /// # Errors
-    /// The command failed or timed out.
     pub async fn query(&self, pod: &str, command: &[&str], within: Duration) -> Result<String, Unanswered> {
         self.query_in(self.place(pod), command, within).await
     }
 
     /// As [`Self::query`], in any container, such as that of a Sentinel or another failover manager.
-    ///
-    /// # Errors
-    /// The command failed or timed out.
     pub async fn query_in(
         &self,
         place: ContainerRef<'_>,

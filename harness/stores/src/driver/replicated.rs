@@ -94,9 +94,6 @@ impl Question<'_> {
     }
 
     /// Queries one member, unless a fault has made it unreachable.
-    ///
-    /// # Errors
-    /// The member does not answer.
     pub async fn unless_lost<T>(
         &self,
         pod: &str,

@@ -29,9 +29,6 @@ pub struct OrdinaryUser {
 
 impl OrdinaryUser {
     /// Uses `directory` as the user's home, and makes it and its parent world-readable.
-    ///
-    /// # Errors
-    /// The directory cannot be created.
     pub fn with_home(directory: &Path) -> io::Result<Self> {
         use std::os::unix::fs::PermissionsExt;
         fs::create_dir_all(directory)?;

@@ -64,9 +64,6 @@ impl ConsumerClient {
     }
 
     /// Consumes until stopped. Polls the ack floor concurrently, so that an unanswered query does not delay messages.
-    ///
-    /// # Errors
-    /// The history cannot be written.
     pub async fn run(self, running: CancellationToken) -> Result<()> {
         tokio::try_join!(self.take(&running), self.poll_floors(&running)).map(drop)
     }

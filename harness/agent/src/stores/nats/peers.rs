@@ -21,9 +21,6 @@ use crate::tls::{self, unverified};
 const NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Queries all members and all leaders. A member or leader that does not respond is listed with its error.
-///
-/// # Errors
-/// The streams cannot be listed.
 pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<Value> {
     let servers = join_all(settings.servers.iter().map(|server| member(settings, server))).await;
     let names: Vec<String> = js.stream_names().try_collect().await.context("the streams cannot be listed")?;

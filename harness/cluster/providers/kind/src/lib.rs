@@ -198,9 +198,6 @@ impl Kind {
     }
 
     /// Connects to a recorded cluster; `None` if there is none with that id.
-    ///
-    /// # Errors
-    /// The cluster cannot be reached.
     pub async fn attach(&self, id: &str) -> Result<Option<RemoteCluster>, Error> {
         let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
         let agents = NodeAgents::find(&access, run_of(id)).await?;

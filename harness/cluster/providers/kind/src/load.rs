@@ -80,9 +80,6 @@ impl Nodes<'_> {
     /// Loads an image from the local Docker engine through a temporary archive. `kind load docker-image` fails if the
     /// engine uses the containerd image store. Such an engine saves an index that lists all platforms, but the layers
     /// of only one platform, and kind then tries to import every listed platform.
-    ///
-    /// # Errors
-    /// The Docker or kind command failed.
     pub async fn load_image(&self, image: &str, platform: &str) -> Result<(), Error> {
         let save = save_arguments(platform, self.programs.docker_version);
         let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([self.scratch]);
@@ -150,9 +147,6 @@ pub async fn local(docker: &Path, image: &str) -> Option<String> {
 }
 
 /// Removes the images that were built for a run.
-///
-/// # Errors
-/// The Docker command failed.
 pub async fn remove_built(docker: &Path, run: &str) -> Result<(), Error> {
     let filter = format!("label={RUN_LABEL}={run}");
     let list = ["image", "ls", "--quiet", "--no-trunc", "--filter", &filter];

@@ -30,9 +30,6 @@ impl Kind {
     }
 
     /// Creates a record for an orphan, so that it is found and deleted like any other cluster.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn adopt(&self, id: &str) -> Result<(), Error> {
         Record::new(&self.state_dir, id).adopt()
     }

@@ -19,9 +19,6 @@ impl Record {
     }
 
     /// Ids of all recorded clusters.
-    ///
-    /// # Errors
-    /// The directory cannot be read.
     pub fn ids(state_dir: &Path) -> Result<Vec<String>, Error> {
         let directory = directory(state_dir);
         let entries = match std::fs::read_dir(&directory) {
@@ -39,9 +36,6 @@ impl Record {
     }
 
     /// Creates an empty record for an existing cluster.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn adopt(&self) -> Result<(), Error> {
         let doing = || format!("cannot write the record of the cluster {}", self.directory.display());
         std::fs::create_dir_all(&self.directory).with_context(doing)
@@ -92,9 +86,6 @@ impl Record {
     }
 
     /// Deletes the record.
-    ///
-    /// # Errors
-    /// The record cannot be removed.
     pub fn remove(&self) -> Result<(), Error> {
         match std::fs::remove_dir_all(&self.directory) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {

@@ -48,9 +48,6 @@ pub async fn testable(ctx: &ScenarioContext, targets: Vec<Autoscaler>) -> Vec<Au
 }
 
 /// Stops the load once pods were added, and waits for the scale-down.
-///
-/// # Errors
-/// The load could not be removed.
 pub async fn watch(ctx: &ScenarioContext, recorder: &Recorder<'_>, target: Autoscaler) -> Result<Answer, Error> {
     let mut answer = Answer::default();
     if let Some(case) = ScaleDownTest::prepare(ctx, target).await {

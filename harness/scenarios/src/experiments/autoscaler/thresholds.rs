@@ -33,9 +33,6 @@ pub async fn testable(ctx: &ScenarioContext, targets: Vec<Autoscaler>) -> Vec<Au
 }
 
 /// Raises the usage above each promised target in turn, and returns the autoscaler's decisions.
-///
-/// # Errors
-/// The load could not be simulated.
 pub async fn observe(ctx: &ScenarioContext, target: &Autoscaler) -> Result<Answer, Error> {
     let mut answer = Answer::default();
     let steps = target.promised_steps(ctx);

@@ -54,9 +54,6 @@ pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
 
 /// The dependencies that the workloads' settings declare or that pods have used so far. If the caller is a stub, only
 /// calls that were observed can count.
-///
-/// # Errors
-/// The cluster does not answer.
 pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let mut graph = ctx.connections();
     graph.add(ctx.recent_calls().await?.edges().to_vec());

@@ -62,9 +62,6 @@ pub fn liveness_fails_after(pod: &Pod, container: &str) -> Option<Duration> {
 }
 
 /// What has happened to the containers of each workload.
-///
-/// # Errors
-/// The events cannot be listed.
 pub async fn exits(ctx: &ScenarioContext, workloads: &[&WorkloadRef]) -> Result<Vec<Exits>, Error> {
     let mut events: BTreeMap<&str, Vec<Event>> =
         workloads.iter().map(|workload| (workload.namespace.as_str(), vec![])).collect();

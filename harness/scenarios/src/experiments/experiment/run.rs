@@ -294,9 +294,6 @@ fn learn_requests(ctx: &ScenarioContext, entry: &Schedule) {
 }
 
 /// Writes an experiment into the scenario's directory, for a replay.
-///
-/// # Errors
-/// The file cannot be written.
 pub fn save(ctx: &ScenarioContext, replay: &Schedule) -> Result<(), Error> {
     learn_requests(ctx, replay);
     let path = ctx.directory.join(format!("schedule-{}.yaml", ctx.slug));

@@ -30,9 +30,6 @@ const NAME: &str = "gauntlet-limits";
 const LIMIT_RANGER_PHRASES: [&str; 2] = [" usage per Container ", " ratio per Container "];
 
 /// Records a result for each namespace for which the contract promises default requests or limits.
-///
-/// # Errors
-/// The API server could not be reached.
 pub async fn check(ctx: &ResultContext) -> Result<(), Error> {
     for promised in ctx.overlay_contract().default_resources().collect::<Vec<_>>() {
         let check = ctx.check(LIMITS_APPLIED, promised.promise.as_str()).when(Situation::NoFault);

@@ -186,9 +186,6 @@ impl<'a> Proxy<'a> {
     }
 
     /// Deletes the proxy's objects.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         self.component.remove().await
     }

@@ -167,17 +167,11 @@ impl<'a> Prometheus<'a> {
     }
 
     /// The `data` field of a Prometheus API response.
-    ///
-    /// # Errors
-    /// The request failed.
     pub async fn get(&self, side: Side, path: &str) -> Result<Value, Unanswered> {
         Ok(self.request(&format!("http://prometheus/api/v1/{path}"), side.port()).await?["data"].take())
     }
 
     /// The alerts that the Alertmanager has received, as its API lists them.
-    ///
-    /// # Errors
-    /// The request failed.
     pub async fn delivered(&self) -> Result<Value, Unanswered> {
         self.request("http://alertmanager/api/v2/alerts", ALERTMANAGER_PORT).await
     }
@@ -189,9 +183,6 @@ impl<'a> Prometheus<'a> {
     }
 
     /// Deletes the objects created for this Prometheus.
-    ///
-    /// # Errors
-    /// An API request failed.
     pub async fn remove(&self) -> Result<(), Error> {
         self.component.remove().await
     }

@@ -10,9 +10,6 @@ pub const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 
 /// Runs `sql` in a pod. If a replica's own `cli` fails, tries the primary's, since replicas have the same users.
-///
-/// # Errors
-/// The query failed.
 pub async fn query(members: Members<'_>, pod: &str, sql: &str) -> Result<String, Unanswered> {
     let pod_cli = members.cli(pod);
     match query_with(members, pod_cli, pod, sql).await {

@@ -19,9 +19,6 @@ pub struct Nodes<'a>(pub Members<'a>);
 impl Nodes<'_> {
     /// Runs a read-only command on one node. `redis-cli` exits with 0 even on an error reply, so the caller must check
     /// the output.
-    ///
-    /// # Errors
-    /// The node does not respond.
     pub async fn query(&self, pod: &str, question: &[&str]) -> Result<String, Unanswered> {
         let mut command: Vec<&str> = self.0.cli(pod).iter().map(String::as_str).collect();
         command.extend(question);
@@ -29,9 +26,6 @@ impl Nodes<'_> {
     }
 
     /// One node's view of its cluster.
-    ///
-    /// # Errors
-    /// The node does not answer.
     pub async fn view(&self, pod: &str) -> Result<Topology, Unanswered> {
         Topology::parse(&self.query(pod, &["CLUSTER", "NODES"]).await?)
     }
@@ -42,9 +36,6 @@ impl Nodes<'_> {
     }
 
     /// The answer to `INFO replication`.
-    ///
-    /// # Errors
-    /// The node does not answer.
     pub async fn replication(&self, pod: &str) -> Result<String, Unanswered> {
         self.query(pod, &["INFO", "replication"]).await
     }

@@ -120,9 +120,6 @@ impl Jobs {
     }
 
     /// Registers an accepted job, unless it already has a state.
-    ///
-    /// # Errors
-    /// The Redis command failed.
     pub async fn register(&self, job: &Job) -> Result<()> {
         let mut pipeline = redis::pipe();
         pipeline.hset_nx(key(&job.id), "state", State::Pending.name()).hset_nx(key(&job.id), "topic", &job.topic);
@@ -179,18 +176,12 @@ impl Jobs {
     }
 
     /// Removes the job from the index of running jobs; the leader cleans up stale entries.
-    ///
-    /// # Errors
-    /// The Redis command failed.
     pub async fn unlist(&self, id: &str) -> Result<()> {
         let mut link = self.link.clone();
         redis::cmd("ZREM").arg(RUNNING_INDEX).arg(id).query_async::<()>(&mut link).await.context("ZREM failed")
     }
 
     /// Ids of jobs that began before `before_ms` and are on the index of running ones.
-    ///
-    /// # Errors
-    /// Redis did not answer.
     pub async fn running_since(&self, before_ms: u64) -> Result<Vec<String>> {
         let mut query = redis::cmd("ZRANGEBYSCORE");
         query.arg(RUNNING_INDEX).arg("-inf").arg(before_ms).arg("LIMIT").arg(0).arg(100);
@@ -198,9 +189,6 @@ impl Jobs {
     }
 
     /// Takes the job's lock for `ttl_ms`, so that no other scheduler runs it meanwhile. Returns whether it was free.
-    ///
-    /// # Errors
-    /// Redis did not answer.
     pub async fn lock(&self, id: &str, ttl_ms: u64) -> Result<bool> {
         let mut query = redis::cmd("SET");
         query.arg(lock_key(id)).arg(&self.instance).arg("NX").arg("PX").arg(ttl_ms);
@@ -210,9 +198,6 @@ impl Jobs {
     }
 
     /// Releases the lock; an unreleased lock expires.
-    ///
-    /// # Errors
-    /// The Redis command failed.
     pub async fn unlock(&self, id: &str) -> Result<()> {
         let mut query = redis::cmd("EVAL");
         query.arg(UNLOCK).arg(1).arg(lock_key(id)).arg(&self.instance);
@@ -220,9 +205,6 @@ impl Jobs {
     }
 
     /// The job as Redis knows it.
-    ///
-    /// # Errors
-    /// Redis did not answer.
     pub async fn view(&self, id: &str) -> Result<Option<JobView>> {
         let mut pipeline = redis::pipe();
         pipeline.hmget(key(id), &["state", "ends"]).lrange(log_key(id), 0, -1);

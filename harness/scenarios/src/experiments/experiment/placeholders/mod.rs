@@ -44,9 +44,6 @@ pub(super) struct Pending {
 }
 
 /// Expands the placeholders that can be resolved before the clients start. If no step remains, the scenario is skipped.
-///
-/// # Errors
-/// The cluster does not answer.
 pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>) -> Result<Vec<Pending>, Error> {
     ctx.view().complete().await;
     let mut pending = Vec::new();

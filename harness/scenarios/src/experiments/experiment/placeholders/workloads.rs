@@ -33,9 +33,6 @@ findings! {
 type Group = Vec<WorkloadRef>;
 
 /// A turn for each group of the set. `reapplies` says whether the experiment applies the release again.
-///
-/// # Errors
-/// The cluster does not answer.
 pub async fn turns(ctx: &ScenarioContext, step: &Step, set: WorkloadSet, reapplies: bool) -> Result<Turns, Error> {
     let Some(fault) = step.faults_with_placeholder().next() else { return Ok(Ok(vec![step.clone()])) };
     let mut groups = match groups(ctx, step, set).await? {
@@ -57,9 +54,6 @@ pub async fn turns(ctx: &ScenarioContext, step: &Step, set: WorkloadSet, reappli
 }
 
 /// The workloads of the set that have the roles of the step's targets, or why there are none. No group is empty.
-///
-/// # Errors
-/// The cluster does not answer.
 pub async fn groups(
     ctx: &ScenarioContext,
     step: &Step,

@@ -37,9 +37,6 @@ const PODS_START_WITHIN: Duration = Duration::from_secs(60);
 const WRITES_FAIL_WITHIN: Duration = Duration::from_secs(45);
 
 /// Waits until the deployment has settled after all faults of the step that have begun and are not healed.
-///
-/// # Errors
-/// A client or the cluster does not answer.
 pub(super) async fn of_step(stage: Stage<'_>) -> Result<(), Error> {
     let faults: Vec<InjectedFault> =
         stage.read(|reader| reader.faults().filter(|fault| fault.healing_us.is_none()).cloned().collect());
@@ -50,9 +47,6 @@ pub(super) async fn of_step(stage: Stage<'_>) -> Result<(), Error> {
 }
 
 /// Waits until the deployment has settled after one fault.
-///
-/// # Errors
-/// A client or the cluster does not answer.
 pub(super) async fn of_fault(stage: Stage<'_>, fault: &InjectedFault) -> Result<(), Error> {
     match fault.effect {
         Effect::Down | Effect::Silent | Effect::SentinelsDown | Effect::CutFromPeers | Effect::CutFromClients => {

@@ -71,9 +71,6 @@ fn promised<'a>(deployment: OverlayContract<'a>, kind: &str, object: Option<(&st
 }
 
 /// Judges all IngressRoutes. Returns whether there were any to request.
-///
-/// # Errors
-/// An API request failed.
 pub async fn judge(ctx: &InspectionContext) -> Result<bool, Error> {
     let rendered = ctx.rendered_objects().await?;
     let objects = Manifest::rendered(rendered);

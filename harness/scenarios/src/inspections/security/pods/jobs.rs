@@ -78,9 +78,6 @@ impl<'a> IdlePod<'a> {
     }
 
     /// Deletes the pod if it exists.
-    ///
-    /// # Errors
-    /// The pod could not be deleted.
     pub(super) async fn remove(&self) -> Result<(), Error> {
         apply::delete(self.ctx.access(), std::slice::from_ref(&self.object)).await?;
         let is_gone = |snapshot: &Snapshot| match self.find(snapshot) {
