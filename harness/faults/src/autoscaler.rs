@@ -216,7 +216,7 @@ impl Scaled {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
-    /// Scales the workload back to its original replica count, and replaces the load of an active [`LoadPods`] fault
+    /// Scales the workload back to its original replica count, and replaces the load of an active `load` fault
     /// with a new load. `cpu` and `memory` are percentages of the pods' resource requests. Healing the fault also
     /// removes the new load.
     pub async fn replace_load(

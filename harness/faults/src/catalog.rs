@@ -65,7 +65,7 @@ fn read<D: Disturbance + DeserializeOwned + 'static>(json: &Value) -> Option<Arc
     Some(Arc::new(D::deserialize(json).ok()?))
 }
 
-/// The inverse of [`Listed::to_json`]; `None` for an unknown kind, or fields that do not fit it.
+/// The inverse of `Listed::to_json`; `None` for an unknown kind, or fields that do not fit it.
 pub(crate) fn from_json(json: &Value) -> Option<Arc<dyn Disturbance>> {
     let (_, read) = readers().into_iter().find(|(name, _)| json["disturbance"] == *name)?;
     read(json)

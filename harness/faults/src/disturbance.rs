@@ -1,5 +1,5 @@
-//! A *disturbance* is what a fault does to a cluster: it is injected, proven to have taken effect, healed, and proven to
-//! be healed.
+//! A *disturbance* is what a fault does to a cluster: it is injected, proven to have taken effect, healed, and proven
+//! to be healed.
 
 use crate::journal::{Journal, Listed};
 use async_trait::async_trait;

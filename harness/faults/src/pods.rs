@@ -16,6 +16,8 @@ use std::time::Duration;
 
 findings! {
     pub PodDeleted { pod: String } = "pod-deleted" => format!("{pod} has been deleted since the fault hit it");
+    /// A name of schema 5, which may only go with a new schema.
+    pub PodsGone { gone: usize, of: usize } = "pods-gone" => format!("{gone} of {of} pods are gone");
     pub GoneBefore = "pods-gone-before" => "the pods were gone before the fault";
 }
 

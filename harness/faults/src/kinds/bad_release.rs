@@ -87,8 +87,8 @@ impl Kind for BadRelease {
         Properties::new(Hits::Workloads).has(Effect::BadRelease).during(RELEASE_FAILED)
     }
 
-    /// The Deployments that keep their old pods during a release. A Deployment that an operator owns is left out, since the
-    /// operator would undo the release.
+    /// The Deployments that keep their old pods during a release. A Deployment that an operator owns is left out, since
+    /// the operator would undo the release.
     async fn reach(&self, ctx: &LiveContext) -> Result<Reach, Error> {
         let mut released = Vec::new();
         for deployment in &ctx.view().snapshot().deployments {

@@ -124,7 +124,6 @@ impl Calls {
 /// All ports that the pods of a workload declare.
 pub fn declared_ports(ctx: &LiveContext, callee: &WorkloadRef) -> BTreeSet<u16> {
     let all = Manifest::rendered(ctx.deployed_objects());
-
     let manifests = Manifests::new(&all);
     let found = manifests
         .workloads

@@ -26,8 +26,8 @@ impl Kind for DnsOutage {
         Properties::new(Hits::Other).needs(Capability::ShapeNetwork).during(situation)
     }
 
-    /// Starts the pod whose connections prove the fault. The system's own pods are unsuitable: they may be replaced, or a
-    /// NetworkPolicy may block their DNS queries over TCP.
+    /// Starts the pod whose connections prove the fault. The system's own pods are unsuitable: they may be replaced, or
+    /// a NetworkPolicy may block their DNS queries over TCP.
     async fn before_step<'a>(&self, ctx: &'a LiveContext) -> Result<Option<ToolPod<'a>>, Error> {
         match ctx.cluster().workers().first() {
             Some(node) if owns_nodes(ctx) => ToolPod::on_node(ctx, node).await.map(Some),

@@ -54,8 +54,8 @@ impl Kind for FillVolumesOf {
         Properties::new(Hits::Workloads).has(Effect::VolumesFull).needs(Capability::FillVolumes).during(situation)
     }
 
-    /// The workloads of stores that have volumes. If the contract has `records`, every workload with a volume counts, since
-    /// any of them may hold the records.
+    /// The workloads of stores that have volumes. If the contract has `records`, every workload with a volume counts,
+    /// since any of them may hold the records.
     async fn reach(&self, ctx: &LiveContext) -> Result<Reach, Error> {
         let has_records = ctx.overlay_contract().records().next().is_some();
         let mut written = Vec::new();

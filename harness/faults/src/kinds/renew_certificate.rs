@@ -1,5 +1,5 @@
-//! `renew-certificate`: replaces the certificates in a Secret. There is nothing to heal: the new ones are as valid as the
-//! old ones.
+//! `renew-certificate`: replaces the certificates in a Secret. There is nothing to heal: the new ones are as valid as
+//! the old ones.
 
 use crate::Disturbance;
 use crate::disturbance::{FaultContext, Proven};

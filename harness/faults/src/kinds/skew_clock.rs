@@ -170,7 +170,9 @@ impl Disturbance for ShiftClock {
         ctx.cluster.containers()?;
         let running = self.container.id.started(ctx).await;
         let effect = self.shift(ctx).await;
-        if let (Ok(_), Some((pod, _))) = (self.effect.get_or_init(|| effect), running) {
+        if self.effect.get_or_init(|| effect).is_ok()
+            && let Some((pod, _)) = running
+        {
             let again = Arc::new(Self::new(self.container.id.clone(), self.offset_ms));
             self.container.repeat(ctx, pod, move |cluster| {
                 let again = again.clone();

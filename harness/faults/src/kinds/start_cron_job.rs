@@ -1,5 +1,5 @@
-//! `start-cron-job`: starts a Job from a CronJob, as `kubectl create job --from` does. Healing removes the Job, finished
-//! or not.
+//! `start-cron-job`: starts a Job from a CronJob, as `kubectl create job --from` does. Healing removes the Job,
+//! finished or not.
 
 use crate::disturbance::{FaultContext, Proven};
 use crate::kind::{Hits, Injection, Kind, Properties, Site, Work};

@@ -21,7 +21,7 @@ fn pattern(text: &str) -> Regex {
     Regex::new(text).unwrap()
 }
 
-/// A source file without its comments and tests.
+/// A source file without its comments, its tests, and the texts that display its variants.
 struct Source {
     crate_name: String,
     code: String,
@@ -30,7 +30,8 @@ struct Source {
 impl Source {
     fn new(crate_name: &str, text: &str) -> Self {
         let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-        let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.starts_with("//")).collect();
+        let is_text = |line: &str| line.starts_with("//") || line.starts_with("#[strum(to_string = \"");
+        let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !is_text(line)).collect();
         Self { crate_name: crate_name.to_owned(), code: lines.join(" ") }
     }
 }

@@ -88,14 +88,14 @@ pub async fn watch(ctx: &ScenarioContext, target: &Autoscaler, recorder: &Record
     };
     let what = format!("{} pods of {name}", target.maximum);
     let wanted = view.until(&what, SCALED_WITHIN, progress, settled).await.unwrap_or(growth.wanted);
-    answer.input(ScaleUp { check: check_of(ctx, &target, SCALES_OUT), before: target.scaled.replicas, wanted });
+    answer.input(ScaleUp { check: check_of(ctx, target, SCALES_OUT), before: target.scaled.replicas, wanted });
     if wanted <= target.scaled.replicas {
         return answer;
     }
     pace::since(ctx, recorder, target, began_us, loaded_at).into_iter().for_each(|pace| answer.input(pace));
     if wanted < target.maximum {
         let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: target.maximum });
-        answer.result(check_of(ctx, &target, MAXIMUM_STARTS).inconclusive(slow));
+        answer.result(check_of(ctx, target, MAXIMUM_STARTS).inconclusive(slow));
     } else {
         answer.input(await_maximum(ctx, target).await);
     }
@@ -118,7 +118,7 @@ async fn await_maximum(ctx: &ScenarioContext, target: &Autoscaler) -> Maximum {
     };
     let what = format!("all pods of {} to be ready", target.scaled.name);
     let ready = view.until(&what, READY_WITHIN, ctx.progress(), is_ready).await;
-    let check = check_of(ctx, &target, MAXIMUM_STARTS);
+    let check = check_of(ctx, target, MAXIMUM_STARTS);
     let problems = problems(std::slice::from_ref(&workload), &view.snapshot(), &Existing::default());
     Maximum {
         check,

@@ -19,9 +19,9 @@ pub fn since(
     began_us: u64,
     loaded: Duration,
 ) -> Option<Pace> {
-    let promised = promised_rules(ctx, &target, "scaleUp");
+    let promised = promised_rules(ctx, target, "scaleUp");
     let (promise, rules) = promised.filter(|(_, rules)| !is_disabled(rules))?;
-    let mut check = check_of(ctx, &target, SCALE_UP_PACE);
+    let mut check = check_of(ctx, target, SCALE_UP_PACE);
     check.promise = promise.to_owned();
     recorder.sample_cluster();
     Some(Pace {

@@ -47,7 +47,7 @@ pub async fn observe(ctx: &ScenarioContext, target: &Autoscaler) -> Result<Answe
         }
         decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::at_timeout)));
     }
-    answer.input(Decisions { check: check_of(ctx, &target, THRESHOLDS), decisions });
+    answer.input(Decisions { check: check_of(ctx, target, THRESHOLDS), decisions });
     Ok(answer)
 }
 

@@ -321,7 +321,7 @@ mod tests {
     /// A pod `web` with these labels, whose container `exporter` has the port `metrics`.
     fn pods(labels: Value) -> [Arc<Pod>; 1] {
         let metadata = json!({"name": "web", "namespace": "shop", "labels": labels});
-        let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 80}]}]);
+        let containers = json!([{"name": "exporter", "ports": [{"name": "metrics", "containerPort": 9090}]}]);
         let pod = json!({"metadata": metadata, "spec": {"containers": containers}, "status": {"podIP": "a"}});
         [Arc::new(from_value(pod).unwrap())]
     }
