@@ -19,18 +19,12 @@ pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<ClientCredential
 }
 
 /// The credentials for reads and writes.
-///
-/// # Errors
-/// As [`from_env`].
 pub fn client() -> Result<Credentials> {
     Ok(from_env(env)?.client)
 }
 
 /// Returns the name of a key or a subject that this client may write to. If the credentials allow writes only under a
 /// prefix such as `app:`, that prefix is prepended to `name`.
-///
-/// # Errors
-/// As [`from_env`].
 pub fn prefixed(name: &str) -> Result<String> {
     Ok(client()?.prefix + name)
 }

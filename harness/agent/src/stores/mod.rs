@@ -31,6 +31,33 @@ pub struct InventoryArgs {
     samples: bool,
 }
 
+/// The commands of a store whose data needs no further arguments.
+#[derive(Subcommand)]
+pub enum DataCommand {
+    /// Print what the application has in the store, with sizes and without values.
+    Inventory(InventoryArgs),
+    /// Write the test dataset, replacing that of the previous cycle.
+    Fill {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of the dataset.
+    Dump,
+    /// Delete all data.
+    Wipe,
+    /// Check that the store accepts a write.
+    Probe,
+    /// Print what the server at `HOST:PORT` says of itself and its peers.
+    Describe { address: String },
+    /// Write the test dataset to every database, each with its own cycle number, counting up from the given one.
+    Seed {
+        #[arg(long)]
+        cycle: u32,
+    },
+    /// Print digests of the dataset in every database.
+    Contents,
+}
+
 /// Declares the protocols. Each protocol's module has a `CredentialsTrial`, a `Command` and a function that runs the
 /// command. Each entry of the macro call gives the name of the subcommand, the module, and the function that creates
 /// the client.

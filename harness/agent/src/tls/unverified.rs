@@ -29,9 +29,6 @@ pub fn client_config(tls: &Tls) -> Result<ClientConfig> {
 }
 
 /// As [`client_config`], but the certificate has to name the pod or its Service, regardless of who signed it.
-///
-/// # Errors
-/// As [`client_config`].
 pub fn with_name_check(tls: &Tls) -> Result<ClientConfig> {
     let mut config = client_config(tls)?;
     config.dangerous().set_certificate_verifier(trust::verifier(Arc::new(AnyServer { checks_name: true })));

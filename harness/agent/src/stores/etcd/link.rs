@@ -290,9 +290,6 @@ impl EtcdLink {
     }
 
     /// Returns the value of a key, or `None` if there is no such key. This is a linearizable read through one member.
-    ///
-    /// # Errors
-    /// As [`Self::revision`].
     pub async fn value(&self, member: usize, key: &str) -> Result<Option<String>, Failure> {
         let mut range: Range = self.post(member, "kv/range", &json!({"key": STANDARD.encode(key)})).await?;
         let Some(pair) = range.kvs.pop() else { return Ok(None) };

@@ -41,9 +41,6 @@ pub struct RedisSettings {
 impl RedisSettings {
     /// Reads the settings from the variables `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`,
     /// `REDIS_PASSWORD` and `REDIS_TLS_*`. `get` looks up a variable.
-    ///
-    /// # Errors
-    /// As [`TlsFiles::from_env`].
     pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<Self> {
         let addresses = |name: &str| -> Vec<String> {
             get(name)
