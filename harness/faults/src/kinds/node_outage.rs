@@ -54,68 +54,35 @@ findings! {
 /// How long a restored node may take to report ready and run its pods.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(transparent)]
-pub struct StopNodeOf(pub Targets);
+/// Declares a kind of fault that takes nodes out of service.
+macro_rules! outage {
+    ($name:ident, $outage:expr, $effect:expr) => {
+        #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+        #[serde(transparent)]
+        pub struct $name(pub Targets);
 
-#[async_trait]
-impl Kind for StopNodeOf {
-    targets_in!(0);
+        #[async_trait]
+        impl Kind for $name {
+            targets_in!(0);
 
-    fn properties(&self) -> Properties {
-        Properties::new(Hits::Nodes).has(Effect::Down).needs(Capability::StopNode)
-    }
+            fn properties(&self) -> Properties {
+                Properties::new(Hits::Nodes).has($effect).needs(Capability::StopNode)
+            }
 
-    async fn before_step<'a>(&self, ctx: &'a LiveContext) -> Result<Option<ToolPod<'a>>, Error> {
-        start_witness(ctx).await
-    }
+            async fn before_step<'a>(&self, ctx: &'a LiveContext) -> Result<Option<ToolPod<'a>>, Error> {
+                start_witness(ctx).await
+            }
 
-    async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
-        Ok(Injection::of([NodeOutage::new(site.chosen.nodes.clone(), Outage::Stop)]))
-    }
+            async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
+                Ok(Injection::of([NodeOutage::new(site.chosen.nodes.clone(), $outage)]))
+            }
+        }
+    };
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(transparent)]
-pub struct FreezeNodeOf(pub Targets);
-
-#[async_trait]
-impl Kind for FreezeNodeOf {
-    targets_in!(0);
-
-    fn properties(&self) -> Properties {
-        Properties::new(Hits::Nodes).has(Effect::Silent).needs(Capability::StopNode)
-    }
-
-    async fn before_step<'a>(&self, ctx: &'a LiveContext) -> Result<Option<ToolPod<'a>>, Error> {
-        start_witness(ctx).await
-    }
-
-    async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
-        Ok(Injection::of([NodeOutage::new(site.chosen.nodes.clone(), Outage::Freeze)]))
-    }
-}
-
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(transparent)]
-pub struct IsolateNodeOf(pub Targets);
-
-#[async_trait]
-impl Kind for IsolateNodeOf {
-    targets_in!(0);
-
-    fn properties(&self) -> Properties {
-        Properties::new(Hits::Nodes).has(Effect::Silent).needs(Capability::StopNode)
-    }
-
-    async fn before_step<'a>(&self, ctx: &'a LiveContext) -> Result<Option<ToolPod<'a>>, Error> {
-        start_witness(ctx).await
-    }
-
-    async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
-        Ok(Injection::of([NodeOutage::new(site.chosen.nodes.clone(), Outage::Disconnect)]))
-    }
-}
+outage!(StopNodeOf, Outage::Stop, Effect::Down);
+outage!(FreezeNodeOf, Outage::Freeze, Effect::Silent);
+outage!(IsolateNodeOf, Outage::Disconnect, Effect::Silent);
 
 /// The proof needs a client's pod on another node, which sees that the node stops responding. That pod stays.
 async fn start_witness(ctx: &LiveContext) -> Result<Option<ToolPod<'_>>, Error> {
