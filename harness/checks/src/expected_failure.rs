@@ -45,15 +45,10 @@ mod tests {
 
     const SHOP: &str = "
 name: shop
-title: A shop
-document: none
 overlays: {production: {path: deploy, default: true}, base: {path: base}}
 promises:
   - {id: updates, says: updates are not noticed, reference: README, builtInChecks: [kubernetes.rolling-restart]}
 prerequisites: {namespaces: [shop]}
-workloads: []
-steadyState: {within: 5m}
-objectives: {}
 expectedFailures:
 ";
 
@@ -108,7 +103,7 @@ expectedFailures:
         for (entry, expected) in [
             (
                 "  - {promise: update, reason: known}\n",
-                "system.yaml:13:15: no promise or built-in check is called `update`",
+                "system.yaml:8:15: no promise or built-in check is called `update`",
             ),
             // The results of this built-in check carry the id of the promise `updates`, so an entry cannot single them
             // out by the built-in check's id.

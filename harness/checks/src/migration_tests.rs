@@ -178,7 +178,7 @@ fn a_damaged_event_is_an_error_with_its_line() {
     for damaged in [json!({"event": "scenario-finished", "observations": 3}), json!({"event": "run-started"})] {
         let lines = [header(json!({"schema": 3, "at_ms": 1})), merged(damaged, json!({"schema": 3, "at_ms": 1}))];
         let error = event::parse(&format!("{}\n{}\n", lines[0], lines[1])).unwrap_err();
-        assert!(error.starts_with("line 2: "), "{error}");
+        assert!(error.message.starts_with("line 2: "), "{error}");
     }
 }
 

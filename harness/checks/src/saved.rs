@@ -1,6 +1,7 @@
 //! Defines the recorded input from which a check's results are computed, and the format in which a run saves that input
 //! for `gauntlet check`.
 
+use gauntlet_findings::Error;
 use gauntlet_histories::history::History;
 use gauntlet_recording::check::CheckResult;
 use gauntlet_recording::verdict::Control;
@@ -123,10 +124,12 @@ impl SavedInput {
     ///
     /// # Errors
     /// The input's kind is unknown, or the input's fields do not match that kind.
-    pub fn judge(&self, files: &BTreeMap<String, History>) -> Result<Checked, String> {
+    pub fn judge(&self, files: &BTreeMap<String, History>) -> Result<Checked, Error> {
         let histories = |client: &str| files.get(self.histories.get(client)?);
         let checked = crate::READERS.iter().find_map(|read| read(&self.input, &histories));
-        checked.ok_or("the input is of a kind that this version does not know")?.map_err(|error| error.to_string())
+        checked
+            .ok_or_else(|| Error::input("the input is of a kind that this version does not know"))?
+            .map_err(|error| Error::input(error.to_string()))
     }
 }
 

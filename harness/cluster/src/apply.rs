@@ -81,9 +81,6 @@ pub async fn apply(access: &Access, run: &str, objects: Vec<Value>) -> Result<()
 }
 
 /// Like [`apply`], but returns the API's warnings, or the refusals individually.
-///
-/// # Errors
-/// As [`apply`].
 pub async fn apply_or_refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result<ApiWarnings, NotApplied> {
     apply_in(access, run, objects, false).await
 }
@@ -134,9 +131,6 @@ pub async fn delete(access: &Access, objects: &[Value]) -> Result<(), Error> {
 }
 
 /// Like [`apply`], for objects in namespaces that the run does not own. Other owners' objects are not changed.
-///
-/// # Errors
-/// As [`apply`].
 pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>) -> Result<(), Error> {
     apply_in(access, run, objects, true).await?;
     Ok(())

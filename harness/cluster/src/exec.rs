@@ -91,9 +91,6 @@ pub async fn exec(
 }
 
 /// Runs a read-only command. If its stream breaks, it is retried a few times within the deadline.
-///
-/// # Errors
-/// As [`exec`].
 pub async fn exec_read_only(
     access: &Access,
     place: ContainerRef<'_>,
@@ -105,9 +102,6 @@ pub async fn exec_read_only(
 }
 
 /// Like [`exec`], but writes `line` to the command's stdin.
-///
-/// # Errors
-/// As [`exec`].
 pub async fn exec_with_line(
     access: &Access,
     place: ContainerRef<'_>,
@@ -122,9 +116,6 @@ pub async fn exec_with_line(
 
 /// Like [`exec`], but passes a secret to the command in an environment variable. The secret is sent on stdin, so it
 /// appears in no audit log or process list. The container needs a shell.
-///
-/// # Errors
-/// As [`exec`].
 pub async fn exec_with_secret(
     access: &Access,
     place: ContainerRef<'_>,

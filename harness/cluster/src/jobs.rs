@@ -123,9 +123,6 @@ pub async fn replace(access: &Access, namespace: &str, name: &str, job: Value) -
 
 /// Like [`replace`], but succeeds if the namespace no longer exists. This is for healing a fault: without the
 /// namespace, there is nothing left to heal.
-///
-/// # Errors
-/// As [`replace`].
 pub async fn restore(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
     delete_and_wait(access, namespace, name).await?;
     create_in(access, namespace, job).await.map(drop)

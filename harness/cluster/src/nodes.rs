@@ -98,9 +98,6 @@ pub async fn evict(access: &Access, namespace: &str, pod: &str) -> Result<Evicti
 }
 
 /// Requests an eviction as a server-side dry run, which returns the API server's answer without evicting the pod.
-///
-/// # Errors
-/// As [`evict`].
 pub async fn evict_in_dry_run(access: &Access, namespace: &str, pod: &str) -> Result<Eviction, Error> {
     let mut params = EvictParams::default();
     params.post_options.dry_run = true;

@@ -35,9 +35,6 @@ pub async fn create(
 
 /// Like [`create`], but creates only the objects and Secret keys that are missing. Existing objects are left alone:
 /// Secret values are in use and must not change, and a namespace must keep the labels that the manifests have given it.
-///
-/// # Errors
-/// As [`create`].
 pub async fn complete(
     access: &Access,
     run: &str,

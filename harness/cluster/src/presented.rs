@@ -64,9 +64,6 @@ pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Opt
 }
 
 /// The certificates that a port presents to clients of `host`; `None` if it presents none after this preamble.
-///
-/// # Errors
-/// As [`discover`].
 pub async fn chain(
     access: &Access,
     port: Port<'_>,

@@ -154,9 +154,6 @@ pub struct Rendered {
 
 /// Renders a mutant, which is a copy of a system with a deliberate defect. The overlay's load restrictor applies,
 /// unless an annotation of the mutant turns it off.
-///
-/// # Errors
-/// As [`render`].
 pub async fn mutant(directory: &Path, overlay_restrictor: LoadRestrictor) -> Result<Rendered, Error> {
     let file = directory.join(KUSTOMIZATIONS[0]);
     let kustomization: Value = yaml::parse(&file.display().to_string(), &text_of(&file)?)

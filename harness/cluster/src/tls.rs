@@ -67,9 +67,6 @@ struct Signed {
 
 impl Signers {
     /// As [`Issuer::issue`], and records the issuer.
-    ///
-    /// # Errors
-    /// As [`Issuer::issue`].
     pub(crate) fn issue(
         &self,
         issuer: &Arc<Issuer>,
@@ -85,9 +82,6 @@ impl Signers {
 
     /// Issues a replacement for the certificate `pem`, with a new key and from the same authority, and returns the data
     /// for its Secret. Returns `None` if `pem` was not issued through these `Signers`.
-    ///
-    /// # Errors
-    /// As [`Issuer::issue`].
     pub fn renewed(&self, pem: &str) -> Result<Option<BTreeMap<String, String>>, Error> {
         let issued = self.issued.lock();
         let found = issued.get(pem).map(|signed| (signed.issuer.clone(), signed.certificate.clone()));

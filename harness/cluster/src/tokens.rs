@@ -223,8 +223,6 @@ mod tests {
 
     const SHOP: &str = "
 name: shop
-title: A shop
-document: none
 overlays: {production: {path: deploy, default: true}}
 prerequisites: {namespaces: [shop]}
 workloads: [{name: web, kind: Deployment, namespace: shop, labels: {app: web}}]

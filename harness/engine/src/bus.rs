@@ -133,19 +133,16 @@ pub fn read(path: &Path) -> Result<Vec<Record>, Error> {
 }
 
 /// Like [`read`], and also returns the format of the run's other files.
-///
-/// # Errors
-/// As [`read`].
 pub fn read_with_format(path: &Path) -> Result<(Vec<Record>, Format), Error> {
-    let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
-    event::parse_with_format(&text).map_err(unreadable)
+    parsed(path, event::parse_with_format)
+}
+
+fn parsed<T>(path: &Path, parse: impl Fn(&str) -> Result<T, Error>) -> Result<T, Error> {
+    let text = std::fs::read_to_string(path).map_err(|error| Error::input(error.to_string()));
+    text.and_then(|text| parse(&text)).map_err(|error| error.doing(format!("cannot read {}", path.display())))
 }
 
 /// Like [`read`], but much faster: returns only the events that say what was tested and how it ended.
-///
-/// # Errors
-/// As [`read`].
 pub fn read_outline(path: &Path) -> Result<Vec<Record>, Error> {
     const EVENTS: [&str; 8] = [
         "run-started",
@@ -157,13 +154,11 @@ pub fn read_outline(path: &Path) -> Result<Vec<Record>, Error> {
         "interrupted",
         "run-finished",
     ];
-    let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
     let is_unwanted = |line: &str| {
         let name = line.split_once(r#""event":""#).and_then(|(_, rest)| rest.split_once('"'));
         name.is_some_and(|(name, _)| !EVENTS.contains(&name))
     };
-    event::parse(&text.split_inclusive('\n').filter(|line| !is_unwanted(line)).collect::<String>()).map_err(unreadable)
+    parsed(path, |text| event::parse(&text.split_inclusive('\n').filter(|line| !is_unwanted(line)).collect::<String>()))
 }
 
 #[cfg(test)]

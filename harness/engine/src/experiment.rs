@@ -34,9 +34,6 @@ impl ScenarioContext {
     }
 
     /// As [`ScenarioContext::with_fault`], with several faults at once.
-    ///
-    /// # Errors
-    /// As [`ScenarioContext::with_fault`].
     pub async fn with_faults<T>(
         &self,
         faults: Vec<impl Disturbance + 'static>,

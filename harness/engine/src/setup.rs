@@ -132,9 +132,6 @@ impl Deployer<'_> {
     }
 
     /// Rolls out what has changed on the cluster of an earlier run.
-    ///
-    /// # Errors
-    /// As [`Self::deploy`].
     pub(crate) async fn update(&self, reused: &Reused) -> Result<Deployed, Failed> {
         let deployer = Deployer { run: run_of(reused.cluster.id()), ..*self };
         // Pass `true` to keep the cluster even if the update fails.

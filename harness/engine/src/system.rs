@@ -148,7 +148,7 @@ impl System {
     pub fn check_replacements(&self, is_simulated: bool) -> Result<(), Error> {
         let all = Manifest::rendered(self.known_objects());
         let manifests = Manifests::new(&all);
-        replacement::check(&manifests).map_err(Error::input)?;
+        replacement::check(&manifests)?;
         let Some(service) = manifests.replacements().last().filter(|_| !is_simulated) else { return Ok(()) };
         let hosts = replacement::hosts(&service.object).join(", ");
         let name = service.name();
@@ -269,9 +269,6 @@ impl System {
     }
 
     /// The rendered objects, and the hooks that Helm creates only after the installation.
-    ///
-    /// # Errors
-    /// As [`System::render`].
     pub async fn all_objects(&self) -> Result<Vec<Value>, Error> {
         Ok([self.render().await?.objects.clone(), self.later_hooks()].concat())
     }

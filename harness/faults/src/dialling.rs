@@ -88,9 +88,6 @@ pub async fn reconnected(ctx: &FaultContext, paths: Vec<Path>, within: Duration)
 type FindPaths<'a> = dyn Fn(&Snapshot) -> Result<Vec<Path>, NotYet> + Sync + 'a;
 
 /// Like [`reconnected`], for paths whose pods may be replaced meanwhile. Returns the paths that were found last.
-///
-/// # Errors
-/// As [`reconnected`].
 pub async fn all_answered(
     ctx: &FaultContext,
     find_paths: &FindPaths<'_>,

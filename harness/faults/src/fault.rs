@@ -142,6 +142,7 @@ impl Fault {
         Shape {
             effect: if hits_sentinels { Effect::SentinelsDown } else { self.properties().effect },
             is_on_nodes: self.nodes().is_some(),
+            is_abrupt: matches!(self, Self::Kill(_)),
             hits_majority: own().any(|target| matches!(target, Target::All(_) | Target::Majority(_))),
             spares_primary: own().all(|target| matches!(target, Target::Replica(_))),
         }

@@ -8,6 +8,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::fmt;
 
+/// Why a fault refuses a target that is not [whole](Target::may_be_whole).
+pub const ONLY_NAMES: &str = "this fault hits whole workloads, so give only their names";
+
 /// Pods by their role. The plain name of a workload stands for `one`, and a list for all its entries at once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -42,6 +45,11 @@ impl Target {
             Self::SamePod(name) | Self::Pod(name) | Self::Node(name) => name,
             _ => self.workload().unwrap_or_default(),
         }
+    }
+
+    /// Whether a fault that hits whole workloads can take this target.
+    pub fn may_be_whole(&self) -> bool {
+        matches!(self, Self::One(_) | Self::All(_))
     }
 
     /// Whether the target's pods belong to this workload, judging only by names.
@@ -85,6 +93,12 @@ impl Target {
 /// Targets that are hit at once.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Targets(pub Vec<Target>);
+
+impl Targets {
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(Target::name)
+    }
+}
 
 impl From<Target> for Targets {
     fn from(target: Target) -> Self {

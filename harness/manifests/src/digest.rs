@@ -3,6 +3,7 @@
 //! Digests are hexadecimal SHA-256. The digest of a system is computed from a list of the system's files in `sha256sum`
 //! format. The digest of an overlay is computed from its rendered objects, regardless of their order.
 
+use gauntlet_findings::Error;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -67,9 +68,9 @@ impl Expected {
 }
 
 impl FromStr for Expected {
-    type Err = String;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+    fn from_str(text: &str) -> Result<Self, Error> {
         let mut expected = Self::default();
         for part in text.split(',') {
             let (what, digest) = part.split_once('=').unwrap_or((part, ""));
@@ -78,10 +79,16 @@ impl FromStr for Expected {
                 "system" => &mut expected.system,
                 "overlay" => &mut expected.overlay,
                 "images" => &mut expected.images,
-                _ => return Err(format!("`{part}` is neither system=DIGEST, overlay=DIGEST nor images=DIGEST")),
+                _ => {
+                    return Err(Error::input(format!(
+                        "`{part}` is neither system=DIGEST, overlay=DIGEST nor images=DIGEST"
+                    )));
+                }
             };
             if !(MIN_DIGITS..=64).contains(&digest.len()) || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-                return Err(format!("`{digest}` is not a digest: expected {MIN_DIGITS} to 64 hexadecimal digits"));
+                return Err(Error::input(format!(
+                    "`{digest}` is not a digest: expected {MIN_DIGITS} to 64 hexadecimal digits"
+                )));
             }
             *field = Some(digest);
         }
@@ -152,7 +159,7 @@ mod tests {
             ("system=not-hexadecimal", "is not a digest"),
         ] {
             let error = text.parse::<Expected>().unwrap_err();
-            assert!(error.contains(says), "{text}: {error}");
+            assert!(error.message.contains(says), "{text}: {error}");
         }
     }
 

@@ -8,6 +8,7 @@ use super::workload::Workload;
 use super::{Manifest, Manifests, list, protocol, target_port};
 use crate::{address, dns};
 use gauntlet_api_formats::replacement::closeness;
+use gauntlet_findings::Error;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ pub fn hint(host: &str) -> String {
 ///
 /// # Errors
 /// An annotation would have no effect, or an ambiguous one. The message names the annotated object.
-pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
+pub fn check(manifests: &Manifests<'_>) -> Result<(), Error> {
     let mut replaced_hosts = BTreeSet::new();
     for manifest in
         manifests.all.iter().filter(|manifest| !manifest.object["metadata"]["annotations"][ANNOTATION].is_null())
@@ -53,7 +54,7 @@ pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
             continue;
         };
         let object = format!("{} {}/{}", manifest.kind(), manifest.namespace(), manifest.name());
-        return Err(format!("{object}: the annotation {ANNOTATION} {problem}"));
+        return Err(Error::input(format!("{object}: the annotation {ANNOTATION} {problem}")));
     }
     Ok(())
 }

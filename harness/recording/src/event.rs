@@ -16,6 +16,7 @@ use crate::seed::Seed;
 use crate::shard::Whole;
 use crate::timeline::{Action, DiagnosticsFile, KubernetesEvent, PodObservation, Series};
 use crate::verdict::{FaultId, Observations, Verdict};
+use gauntlet_findings::Error;
 use gauntlet_findings::ExitCode;
 use gauntlet_findings::built_in_check::{self, BuiltInCheck};
 use gauntlet_findings::finding::Finding;
@@ -58,8 +59,8 @@ impl Record {
     ///
     /// # Errors
     /// The line is not a valid record.
-    pub fn from_line(line: &str) -> Result<Self, String> {
-        serde_json::from_str(line).map_err(|error| format!("not an event of schema {SCHEMA}: {error}"))
+    pub fn from_line(line: &str) -> Result<Self, Error> {
+        serde_json::from_str(line).map_err(|error| Error::input(format!("not an event of schema {SCHEMA}: {error}")))
     }
 }
 
@@ -67,15 +68,12 @@ impl Record {
 ///
 /// # Errors
 /// The line number and the reason why the line is not an event.
-pub fn parse(text: &str) -> Result<Vec<Record>, String> {
+pub fn parse(text: &str) -> Result<Vec<Record>, Error> {
     parse_with_format(text).map(|(records, _)| records)
 }
 
 /// Like [`parse`], and also returns the format in which the run was saved.
-///
-/// # Errors
-/// As [`parse`].
-pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), String> {
+pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), Error> {
     #[derive(Deserialize)]
     struct Version {
         schema: u32,
@@ -83,15 +81,15 @@ pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), String> {
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
     let schemas = each_line(whole.lines(), |line| match serde_json::from_str::<Version>(line) {
         Ok(Version { schema: schema @ OLDEST_SCHEMA..=SCHEMA }) => Ok(schema),
-        Ok(Version { schema }) => {
-            Err(format!("it has schema version {schema}, and this program reads {OLDEST_SCHEMA} to {SCHEMA}"))
-        }
-        Err(error) => Err(format!("not an event: {error}")),
+        Ok(Version { schema }) => Err(Error::input(format!(
+            "it has schema version {schema}, and this program reads {OLDEST_SCHEMA} to {SCHEMA}"
+        ))),
+        Err(error) => Err(Error::input(format!("not an event: {error}"))),
     })?;
     if schemas.iter().all(|schema| *schema == SCHEMA) {
         return Ok((each_line(whole.lines(), Record::from_line)?, Format::Current));
     }
-    let invalid = |error: serde_json::Error| format!("not an event of schema {}: {error}", schemas[0]);
+    let invalid = |error: serde_json::Error| Error::input(format!("not an event of schema {}: {error}", schemas[0]));
     let mut events = each_line(whole.lines(), |line| serde_json::from_str::<Value>(line).map_err(invalid))?;
     let format = migration::from_earlier(&mut events);
     let record = |event| Ok(Record { schema: SCHEMA, ..serde_json::from_value(event).map_err(invalid)? });
@@ -99,8 +97,11 @@ pub fn parse_with_format(text: &str) -> Result<(Vec<Record>, Format), String> {
 }
 
 /// Converts each line, and adds its number to the first error.
-fn each_line<L, T>(lines: impl Iterator<Item = L>, convert: impl Fn(L) -> Result<T, String>) -> Result<Vec<T>, String> {
-    (1..).zip(lines).map(|(number, line)| convert(line).map_err(|error| format!("line {number}: {error}"))).collect()
+fn each_line<L, T>(lines: impl Iterator<Item = L>, convert: impl Fn(L) -> Result<T, Error>) -> Result<Vec<T>, Error> {
+    (1..)
+        .zip(lines)
+        .map(|(number, line)| convert(line).map_err(|error| error.doing(format!("line {number}"))))
+        .collect()
 }
 
 /// Describes a run; recorded once at its start.
@@ -518,8 +519,11 @@ mod tests {
         assert_eq!(parse(&format!("{now}\n{{\"schema\":3,\"at_")).unwrap(), [Record::new(5, Event::Interrupted)]);
         for schema in [2, SCHEMA + 1] {
             let error = parse(&format!("{{\"schema\":{schema},\"at_ms\":5,\"event\":\"whatever\"}}\n")).unwrap_err();
-            assert_eq!(error, format!("line 1: it has schema version {schema}, and this program reads 3 to {SCHEMA}"));
+            assert_eq!(
+                error.message,
+                format!("line 1: it has schema version {schema}, and this program reads 3 to {SCHEMA}")
+            );
         }
-        assert!(parse(&format!("{now}\n{{}}\n")).unwrap_err().starts_with("line 2: not an event"));
+        assert!(parse(&format!("{now}\n{{}}\n")).unwrap_err().message.starts_with("line 2: not an event"));
     }
 }

@@ -1,5 +1,6 @@
 //! Shards: the parts of one run or audit that separate machines execute.
 
+use gauntlet_findings::Error;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,15 +40,17 @@ impl Shard {
 }
 
 impl FromStr for Shard {
-    type Err = String;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+    fn from_str(text: &str) -> Result<Self, Error> {
         let parse = || {
             let (number, of) = text.split_once('/')?;
             Some(Self { number: number.parse().ok()?, of: of.parse().ok()? })
         };
         let shard = parse().filter(|shard| (1..=shard.of).contains(&shard.number) && shard.of <= MAX_SHARDS);
-        shard.ok_or_else(|| format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MAX_SHARDS}"))
+        shard.ok_or_else(|| {
+            Error::input(format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MAX_SHARDS}"))
+        })
     }
 }
 
@@ -80,22 +83,22 @@ pub type Inputs = BTreeMap<String, String>;
 ///
 /// # Errors
 /// A shard is missing or given twice, or the shards disagree on an input or on the number of shards.
-pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), String> {
-    let Some((first_directory, first, _)) = shards.first() else { return Err("there is no shard".to_owned()) };
+pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), Error> {
+    let Some((first_directory, first, _)) = shards.first() else { return Err(Error::input("there is no shard")) };
     let mut known: BTreeMap<&String, (&String, &String)> = BTreeMap::new();
     for (at, (directory, shard, inputs)) in shards.iter().enumerate() {
         if shard.of != first.of {
-            return Err(format!("{first_directory} is shard {first}, but {directory} is shard {shard}"));
+            return Err(Error::input(format!("{first_directory} is shard {first}, but {directory} is shard {shard}")));
         }
         if let Some((other, ..)) = shards[..at].iter().find(|(_, other, _)| other == shard) {
-            return Err(format!("shard {shard} is there twice: {other} and {directory}"));
+            return Err(Error::input(format!("shard {shard} is there twice: {other} and {directory}")));
         }
         for (name, value) in inputs {
             let (other_directory, other) = *known.entry(name).or_insert((directory, value));
             if other != value {
-                return Err(format!(
+                return Err(Error::input(format!(
                     "the shards differ in {name}: {other} in {other_directory}, and {value} in {directory}"
-                ));
+                )));
             }
         }
     }
@@ -103,8 +106,8 @@ pub fn check_complete(shards: &[(String, Shard, Inputs)]) -> Result<(), String> 
     let missing: Vec<String> = missing.map(|number| Shard { number, ..*first }.to_string()).collect();
     match missing.len() {
         0 => Ok(()),
-        1 => Err(format!("shard {} is missing", missing[0])),
-        _ => Err(format!("the shards {} are missing", gauntlet_findings::words::list(&missing))),
+        1 => Err(Error::input(format!("shard {} is missing", missing[0]))),
+        _ => Err(Error::input(format!("the shards {} are missing", gauntlet_findings::words::list(&missing)))),
     }
 }
 
@@ -138,7 +141,10 @@ mod tests {
                     image.map(|image| ("the image".into(), image.into())).into_iter().collect(),
                 )
             };
-            check_complete(&shards.iter().zip('a'..).map(shard).collect::<Vec<_>>()).err().unwrap_or_default()
+            check_complete(&shards.iter().zip('a'..).map(shard).collect::<Vec<_>>())
+                .err()
+                .map(|error| error.message)
+                .unwrap_or_default()
         };
         assert_eq!(check(&[("2/2", None), ("1/2", Some("x"))]), "");
         assert_eq!(check(&[("2/2", None)]), "shard 1/2 is missing");

@@ -38,7 +38,7 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
         let (header, whole_run) = shard_header(model).ok_or_else(|| format!("{} is no shard", part.directory))?;
         shards.push((part.directory.clone(), whole_run.shard, inputs(model, header, whole_run)));
     }
-    shard::check_complete(&shards)?;
+    shard::check_complete(&shards).map_err(|error| error.message)?;
     let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
     let mut reported_symptoms = BTreeSet::new();
     for part in &mut parts {

@@ -72,6 +72,6 @@ fn recheck_inputs(
     let Some((inputs, histories)) = histories::saved_inputs(&directory.scenario(scenario), format)? else {
         return Ok(None);
     };
-    let checked: Result<Vec<Checked>, String> = inputs.iter().map(|saved| saved.judge(&histories)).collect();
-    checked.map(Some).map_err(|why| Error::input(format!("a saved input of a check cannot be read: {why}")))
+    let checked: Result<Vec<Checked>, Error> = inputs.iter().map(|saved| saved.judge(&histories)).collect();
+    checked.map(Some).map_err(|error| error.doing("a saved input of a check cannot be read"))
 }

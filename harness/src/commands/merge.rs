@@ -150,7 +150,7 @@ fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCo
         .iter()
         .zip(&shards)
         .map(|(directory, shard)| (directory.display().to_string(), shard.shard, shard.inputs.clone()));
-    shard::check_complete(&described.collect::<Vec<_>>()).map_err(merge_error)?;
+    shard::check_complete(&described.collect::<Vec<_>>()).map_err(|error| merge_error(error.message))?;
     let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
     let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();
     let summary = open_summary(arguments)?;

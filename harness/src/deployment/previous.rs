@@ -157,10 +157,7 @@ mod tests {
 
     const SHOP: &str = "
 name: shop
-title: A shop
-document: none
 overlays: {production: {path: deploy, default: true}}
-promises: []
 prerequisites: {namespaces: [shop]}
 images: [{name: shop/web, runs: {listener: [80]}}]
 workloads:

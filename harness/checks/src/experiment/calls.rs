@@ -29,13 +29,13 @@ type Judged = Result<(), Undecided>;
 /// resume. Nothing signals that the last response has arrived, so the check is undecided for that long. Restarts are
 /// counted after the recovery, since a probe may restart a stuck caller even after the outage.
 pub fn caller_not_restarted(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
-    let stalled = reader.faults().filter(|fault| fault.call.as_ref().is_some_and(|call| call.is_unanswered));
+    let stalled = reader.faults().filter(|fault| fault.calls.iter().any(|call| call.is_unanswered));
     let resumed_us = stalled.map(|fault| reader.healed_us() + micros(fault.length().min(RESUME_WITHIN))).max();
     if resumed_us.is_some_and(|at_us| reader.now_us < at_us) {
         return Err(Undecided::Lacks("the responses on stalled connections".to_owned()));
     }
     let callers = reader.sampled(&reader.interval.observed.callers, "the restarts of containers")?;
-    for (fault, call) in reader.faults().filter_map(|fault| Some((fault, fault.call.as_ref()?))) {
+    for (fault, call) in reader.faults().flat_map(|fault| fault.calls.iter().map(move |call| (fault, call))) {
         for caller in callers.iter().filter(|caller| caller.name == call.caller) {
             let mut input = restarts(reader, caller, call.callee.clone(), fault);
             input.check.situation = Some(call.situation.clone());
@@ -43,7 +43,7 @@ pub fn caller_not_restarted(reader: &Reader<'_>, answer: &mut Answer) -> Judged 
         }
     }
     let longest = reader.faults().max_by_key(|fault| fault.length());
-    let Some(longest) = longest.filter(|_| reader.faults().all(|fault| fault.call.is_none())) else { return Ok(()) };
+    let Some(longest) = longest.filter(|_| reader.faults().all(|fault| fault.calls.is_empty())) else { return Ok(()) };
     let is_hit = |caller: &&Caller| {
         let pods = reader.before().pods(&caller.namespace, &caller.name);
         reader
@@ -101,7 +101,7 @@ pub fn speed_returns(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         let window = TimeWindow { from_us: to_us.saturating_sub(micros(SAMPLE_LENGTH)), to_us };
         Vec::from_iter(sampled(reader, |client| histories.get(client), window, *read_us))
     };
-    let undisturbed_us = reader.recording.faults.first().map_or(*read_us, |fault| fault.injected_us);
+    let undisturbed_us = reader.recording.faults.first().map_or(reader.interval.began_us, |fault| fault.injected_us);
     let is_complete = *read_us >= reader.healed_us() + micros(SAMPLE_LENGTH);
     let speeds = Speeds {
         check: reader.check(SPEED_RETURNS),

@@ -37,6 +37,8 @@ pub enum Source {
 pub struct Shape {
     pub effect: Effect,
     pub is_on_nodes: bool,
+    /// Whether pods are deleted without their grace period.
+    pub is_abrupt: bool,
     /// Whether a target is `all` or `majority`.
     pub hits_majority: bool,
     /// Whether every target is a `replica`.
@@ -117,6 +119,11 @@ impl Definition {
 
     pub(super) const fn with_terms(self, terms: fn(&Facts<'_>, &mut Terms)) -> Self {
         Self { terms, ..self }
+    }
+
+    /// Whether the check has something to judge after an action, without any fault.
+    pub fn applies_to_actions(&self) -> bool {
+        self.needs_no_fault || (self.wanted.is_none() && !self.requirements.contains(&Requirement::Settling))
     }
 
     /// Whether the check has something to judge after these faults.

@@ -118,8 +118,8 @@ named_checks! {
         .over_all_steps();
     /// A pod that is missing when the API server goes down is replaced afterwards.
     ControllersCatchUp => [pods::controllers_catch_up].after(wanted::API_OUTAGE);
-    /// The replacements of deleted pods start. A remark names those that start only after the other faults have ended.
-    NewPodsStart => [pods::new_pods_start].after(wanted::PODS_DELETED).requires(&[Settling]);
+    /// The replacements of lost pods start. A remark names those that start only after the other faults have ended.
+    NewPodsStart => [pods::new_pods_start].after(wanted::PODS_REPLACED).requires(&[Settling]);
 
     /// No liveness probe restarts a workload because something that it calls is away.
     CallerNotRestarted => [calls::caller_not_restarted].reads(&[Source::Restarts]).requires(&[Settling]);

@@ -2,7 +2,7 @@
 
 use super::answer::{Answer, Excuse, Undecided};
 use super::reader::Reader;
-use super::recording::{ClusterState, Effect, InjectedFault, WorkloadState};
+use super::recording::{ClusterState, Effect, InjectedFault, PodState, WorkloadState};
 use crate::direct_requests::{DirectRequests, SERVES_WHILE_TERMINATING};
 use crate::shutdowns::{STOPS_IN_TIME, Shutdowns};
 use crate::step::StepResult;
@@ -20,7 +20,7 @@ findings! {
          replaced before the API server went down"
     );
     StartedAfterOutage { pods: String } = "started-after-outage"
-        => format!("not tested whether these pods start during a DNS outage, since they started too late: {pods}");
+        => format!("not tested whether these pods start during the other faults, since they started too late: {pods}");
     PodsLacking { pods: usize, wanted: usize } = "pods-lacking" => format!("it has {pods} of {wanted} pods");
     NoPodStarted = "no-pod-started" => "no container of a new pod has started";
 }
@@ -58,29 +58,40 @@ pub fn controllers_catch_up(reader: &Reader<'_>, answer: &mut Answer) -> Judged 
 
 /// The workloads whose pod the fault has deleted, and in which no container of a new pod has started.
 pub fn unstarted<'a>(reader: &Reader<'a>, fault: &InjectedFault, state: &ClusterState) -> Vec<&'a str> {
-    let waits = |workload: &&WorkloadState| {
-        let mut pods = state.pods(&workload.namespace, &workload.name).iter();
-        workload.is_serving && !pods.any(|pod| pod.has_started && workload.pods.iter().all(|old| old.uid != pod.uid))
-    };
-    hit(reader, fault).filter(waits).map(|workload| workload.name.as_str()).collect()
+    hit(reader, fault).filter(|workload| waits(workload, state)).map(|workload| workload.name.as_str()).collect()
 }
 
-/// A pod that starts only after the other faults have ended shows nothing about them.
+fn new_pods<'a>(old: &'a WorkloadState, state: &'a ClusterState) -> impl Iterator<Item = &'a PodState> {
+    state.pods(&old.namespace, &old.name).iter().filter(|pod| old.pods.iter().all(|old| old.uid != pod.uid))
+}
+
+fn waits(old: &WorkloadState, state: &ClusterState) -> bool {
+    old.is_serving && !new_pods(old, state).any(|pod| pod.has_started)
+}
+
+/// A pod that starts only after the other faults have ended shows nothing about them. Drains and rollouts choose their
+/// pods themselves, so each workload with a new pod counts.
 pub fn new_pods_start(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     let end = reader.recording.state_at(reader.recovery()?.at_us);
     let healing_us = reader.faults().filter(|fault| fault.lasts).filter_map(|fault| fault.healing_us).max();
     let in_time = healing_us.map_or(end, |at_us| reader.recording.state_at(at_us));
     let mut late = Vec::new();
-    for fault in reader.faults().filter(|fault| fault.effect == Effect::Replaced) {
-        for name in hit(reader, fault).map(|workload| workload.name.as_str()) {
-            let check = reader.check(NEW_PODS_START).about(Subject::workload(name));
-            if unstarted(reader, fault, end).contains(&name) {
-                answer.input(StepResult::new(check, Some(NoPodStarted.into())));
-            } else if unstarted(reader, fault, in_time).contains(&name) {
-                late.push(name);
-            } else {
-                answer.input(StepResult::new(check, None));
-            }
+    let deletions = reader.faults().filter(|fault| fault.effect == Effect::Replaced);
+    let deleted: Vec<&WorkloadState> = deletions.flat_map(|fault| hit(reader, fault)).collect();
+    let is_deleted =
+        |old: &WorkloadState| deleted.iter().any(|hit| (&hit.namespace, &hit.name) == (&old.namespace, &old.name));
+    let others = reader.before().workloads.iter().map(AsRef::as_ref);
+    let others = others.filter(|old| !is_deleted(old) && old.is_serving && new_pods(old, end).next().is_some());
+    let has_others =
+        reader.faults().any(|fault| matches!(fault.effect, Effect::Evicted | Effect::RolledOut | Effect::Upgraded));
+    for workload in deleted.iter().copied().chain(others.filter(|_| has_others)) {
+        let check = reader.check(NEW_PODS_START).about(Subject::workload(&workload.name));
+        if waits(workload, end) {
+            answer.input(StepResult::new(check, Some(NoPodStarted.into())));
+        } else if waits(workload, in_time) {
+            late.push(workload.name.as_str());
+        } else {
+            answer.input(StepResult::new(check, None));
         }
     }
     if !late.is_empty() {

@@ -39,11 +39,13 @@ pub(super) const PODS_KILLED: Wanted = Wanted {
     fits: |fault| matches!(fault.effect, Down | Replaced),
     words: "a fault that ends pods, such as `crash` or `kill`",
 };
-pub(super) const PODS_DELETED: Wanted =
-    Wanted { fits: |fault| fault.effect == Replaced, words: "a fault that deletes pods: `kill` or `stop`" };
-pub(super) const PODS_TERMINATE: Wanted = Wanted {
+pub(super) const PODS_REPLACED: Wanted = Wanted {
     fits: |fault| matches!(fault.effect, Replaced | Evicted | RolledOut | Effect::Upgraded),
-    words: "a fault after which pods terminate, such as `restart` or `stop`",
+    words: "a fault that replaces pods, such as `kill` or `restart`",
+};
+pub(super) const PODS_TERMINATE: Wanted = Wanted {
+    fits: |fault| (PODS_REPLACED.fits)(fault) && !fault.is_abrupt,
+    words: "a fault that gives pods their grace period, such as `restart` or `stop`",
 };
 pub(super) const EVICTIONS: Wanted =
     Wanted { fits: |fault| fault.effect == Evicted, words: "evictions: `drain-node-of` or `exhaust-pdbs`" };

@@ -76,9 +76,6 @@ fn has_apt() -> bool {
 }
 
 /// Installs any missing programs that the current user needs to start an embedded cluster.
-///
-/// # Errors
-/// As [`ensure`].
 pub async fn ensure_cluster(no_install: bool) -> Result<(), Error> {
     ensure_programs(&programs::cluster_programs(), no_install).await
 }
@@ -129,9 +126,6 @@ pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
 }
 
 /// Ensures that Helm is installed.
-///
-/// # Errors
-/// As [`ensure_renderer`].
 pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
     if render::find_helm().await.is_ok() {
         return Ok(());
@@ -141,9 +135,6 @@ pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
 }
 
 /// Like [`ensure`], for a given list of programs.
-///
-/// # Errors
-/// As [`ensure`].
 pub async fn ensure_programs(needed: &[Program], no_install: bool) -> Result<(), Error> {
     for release in needed.iter().filter_map(Program::newer) {
         try_to_fetch(&release, "the distribution's release takes its place", no_install).await?;

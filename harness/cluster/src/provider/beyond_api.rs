@@ -99,9 +99,6 @@ pub trait Volumes: Send + Sync {
     async fn fill(&self, volume: &str, is_full: bool) -> Result<(), Error>;
 
     /// The bytes that can still be written to a volume, as its file system reports them.
-    ///
-    /// # Errors
-    /// As [`Volumes::fill`].
     async fn room(&self, volume: &str) -> Result<u64, Error>;
 }
 

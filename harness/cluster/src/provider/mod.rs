@@ -144,9 +144,6 @@ pub trait Provider: Send + Sync {
 
     /// Returns the settings that a cluster launched from `wanted` would have, and that cannot be changed while it runs.
     /// Each setting comes with the name that messages use for it.
-    ///
-    /// # Errors
-    /// As [`Provider::launch`].
     async fn fixed_settings(&self, _wanted: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
         Ok(vec![])
     }

@@ -2,6 +2,7 @@
 //! heals that, as for all faults of the network.
 
 use crate::kind::{Hits, Injection, Kind, Properties, Site};
+use crate::target::{ONLY_NAMES, Target, Targets};
 use crate::traffic::DisturbTraffic;
 use crate::victims::{self, without_namespace};
 use async_trait::async_trait;
@@ -25,14 +26,14 @@ use std::time::Duration;
 /// The longest delay that a `calls` fault may add.
 const LONGEST_DELAY: Duration = Duration::from_secs(600);
 
-/// The calls from all pods of one workload to all pods of another, including pods that start during the fault.
+/// The calls from all pods of some workloads to all pods of others, including pods that start during the fault.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Calls {
-    /// The workload that calls.
-    pub from: String,
-    /// The workload that is called.
-    pub to: String,
+    /// The workloads that call.
+    pub from: Targets,
+    /// The workloads that are called.
+    pub to: Targets,
     /// The ports of the called pods. Defaults to all ports that they declare.
     #[serde(default)]
     pub ports: Vec<u16>,
@@ -65,11 +66,12 @@ impl Kind for Calls {
     }
 
     fn workloads(&self) -> Vec<&str> {
-        vec![&self.from, &self.to]
+        self.ends().filter_map(Target::workload).collect()
     }
 
     fn problem(&self) -> Option<&'static str> {
         match self.are {
+            _ if !self.ends().all(Target::may_be_whole) => Some(ONLY_NAMES),
             CallsAre::Delayed(delay) if delay.0.is_zero() || delay.0 > LONGEST_DELAY => {
                 Some("a delay is from 1ms to 10m")
             }
@@ -79,9 +81,28 @@ impl Kind for Calls {
     }
 
     async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
-        let ctx = site.ctx;
-        let caller = victims::workload(ctx, &self.from)?;
-        let callee = victims::workload(ctx, &self.to)?;
+        let parts = self.pairs().map(|(from, to)| self.between(site.ctx, from, to));
+        Ok(Injection::of(parts.collect::<Result<Vec<_>, _>>()?))
+    }
+}
+
+impl Calls {
+    pub fn new(from: String, to: String, ports: Vec<u16>, are: CallsAre) -> Self {
+        Self { from: Target::One(from).into(), to: Target::One(to).into(), ports, are }
+    }
+
+    fn ends(&self) -> impl Iterator<Item = &Target> {
+        self.from.0.iter().chain(&self.to.0)
+    }
+
+    /// The name of each caller with that of each callee.
+    pub fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.from.names().flat_map(|from| self.to.names().map(move |to| (from, to)))
+    }
+
+    fn between(&self, ctx: &LiveContext, from: &str, to: &str) -> Result<DisturbTraffic, Error> {
+        let caller = victims::workload(ctx, from)?;
+        let callee = victims::workload(ctx, to)?;
         let effect = match self.are {
             CallsAre::Refused => traffic::Effect::Refuse,
             CallsAre::Unanswered => traffic::Effect::Partition,
@@ -100,16 +121,13 @@ impl Kind for Calls {
             ports: Vec::from_iter(ports),
             effect,
         };
-        Ok(Injection::of([DisturbTraffic::new(fault).following(vec![caller], vec![callee])]))
+        Ok(DisturbTraffic::new(fault).following(vec![caller], vec![callee]))
     }
-}
 
-impl Calls {
     /// The situation while these calls and `others` are disturbed. It names only what happens to these.
     pub fn situation_with(&self, others: &[&Self]) -> Situation {
-        let ends =
-            |calls: &&Calls| format!("from {} to {}", without_namespace(&calls.from), without_namespace(&calls.to));
-        let ends = list(&[self].iter().chain(others).map(ends).collect::<Vec<_>>());
+        let ends = |(from, to)| format!("from {} to {}", without_namespace(from), without_namespace(to));
+        let ends = list(&[self].iter().chain(others).flat_map(|calls| calls.pairs()).map(ends).collect::<Vec<_>>());
         let (kind, what, how) = match self.are {
             CallsAre::Delayed(delay) => ("dependency-slow", "calls", format!("delayed by {delay}")),
             CallsAre::Lossy(_) => ("dependency-slow", "connections", "lossy".to_owned()),

@@ -1,5 +1,6 @@
 //! Groups of operations in a history that fail together.
 
+use gauntlet_findings::Error;
 use serde::{Deserialize, Serialize};
 
 /// Operations that succeed or fail together. Serialized as one string, such as `shard:redis-0.redis:6379`.
@@ -67,16 +68,16 @@ impl From<OperationGroup> for String {
 }
 
 impl TryFrom<String> for OperationGroup {
-    type Error = String;
+    type Error = Error;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, Error> {
         match text.split_once(':').map(|(prefix, name)| (prefix, name.to_owned())) {
             Some(("shard", name)) => Ok(Self::Shard(name)),
             Some(("stream", name)) => Ok(Self::Stream(name)),
             Some(("consumer", name)) => Ok(Self::Consumer(name)),
             Some(("consumer-floor", name)) => Ok(Self::ConsumerFloor(name)),
             Some(("service", name)) => Ok(Self::Service(name)),
-            _ => Err(format!("`{text}` is no group of operations")),
+            _ => Err(Error::input(format!("`{text}` is no group of operations"))),
         }
     }
 }

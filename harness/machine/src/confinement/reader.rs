@@ -38,9 +38,6 @@ pub fn open(path: &Path) -> Result<File, Error> {
 
 /// The paths in a directory, sorted. As in a clean clone, those that git ignores are missing. The user is told about
 /// each of these that could be a manifest or hold some.
-///
-/// # Errors
-/// As [`open`].
 pub fn entries(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let target = Target::new(directory).map_err(|error| unreadable(directory.display(), error))?;
     match check(&target.path) {

@@ -1,5 +1,6 @@
 //! A version of Kubernetes for embedded clusters.
 
+use gauntlet_findings::Error;
 use std::fmt;
 use std::str::FromStr;
 
@@ -42,18 +43,26 @@ impl fmt::Display for Kubernetes {
 }
 
 impl FromStr for Kubernetes {
-    type Err = String;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+    fn from_str(text: &str) -> Result<Self, Error> {
         let numbers: Option<Vec<u32>> =
             text.strip_prefix('v').unwrap_or(text).split('.').map(|number| number.parse().ok()).collect();
         let (minor, patch) = match numbers.as_deref() {
             Some(&[1, minor]) => (minor, PINNED.iter().find(|pinned| pinned.0 == minor).map_or(0, |pinned| pinned.1)),
             Some(&[1, minor, patch]) => (minor, patch),
-            _ => return Err(format!("`{text}` is no version of Kubernetes, such as 1.32 or {}", Self::NEWEST)),
+            _ => {
+                return Err(Error::input(format!(
+                    "`{text}` is no version of Kubernetes, such as 1.32 or {}",
+                    Self::NEWEST
+                )));
+            }
         };
         if minor < PINNED[0].0 {
-            return Err(format!("Kubernetes {text} is too old: the oldest that Gauntlet runs is 1.{}", PINNED[0].0));
+            return Err(Error::input(format!(
+                "Kubernetes {text} is too old: the oldest that Gauntlet runs is 1.{}",
+                PINNED[0].0
+            )));
         }
         Ok(Self { minor, patch })
     }

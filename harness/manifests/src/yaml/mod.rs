@@ -39,9 +39,6 @@ pub fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T, Box<Probl
 }
 
 /// Parses each document of a file into the same type. Empty documents are skipped.
-///
-/// # Errors
-/// As [`parse`].
 pub fn parse_each<T: DeserializeOwned>(file: &str, text: &str) -> Result<Vec<Located<T>>, Box<Problem>> {
     let roots = Node::parse_each(text).map_err(|error| syntax::problem_in(file, text, &error))?;
     roots.into_iter().map(|root| Document { file, root }.read()).collect()
@@ -72,9 +69,6 @@ impl<'a> Document<'a> {
     }
 
     /// The list under a top-level key; empty if there is no such key.
-    ///
-    /// # Errors
-    /// As [`Self::read`].
     pub fn read_list<T: DeserializeOwned>(&self, key: &str) -> Result<Vec<T>, Box<Problem>> {
         match self.entries().find(|(name, _)| name.text() == Some(key)) {
             Some((_, list)) => self.read_node(list),

@@ -2,6 +2,7 @@
 //! a command cannot choose a cluster or credentials, start a program, or use a file outside of the contract's
 //! directory.
 
+use gauntlet_findings::Error;
 use std::path::{Component, Path};
 
 /// Subcommands that only send requests to the API server, whatever arguments follow them.
@@ -52,13 +53,14 @@ impl Command {
     ///
     /// # Errors
     /// The reason why the command is not allowed.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let words = shlex::split(&text.replace("\\\n", " ")).ok_or("it has an unterminated quote")?;
+    pub fn parse(text: &str) -> Result<Self, Error> {
+        let words =
+            shlex::split(&text.replace("\\\n", " ")).ok_or_else(|| Error::input("it has an unterminated quote"))?;
         let Some((_, arguments)) = words.split_first().filter(|(program, _)| *program == "kubectl") else {
-            return Err("it does not begin with `kubectl`, which is the only program that is run".to_owned());
+            return Err(Error::input("it does not begin with `kubectl`, which is the only program that is run"));
         };
         if arguments.iter().any(|word| word.contains(['|', '<', '>', ';', '&', '`', '$'])) {
-            return Err("it needs a shell, and commands are run without one".to_owned());
+            return Err(Error::input("it needs a shell, and commands are run without one"));
         }
         let mut command = Self { arguments: arguments.to_vec(), operands: vec![], options: vec![] };
         let mut words = arguments.iter().map(String::as_str).take_while(|word| *word != "--");
@@ -74,14 +76,14 @@ impl Command {
     }
 
     /// Parses one argument, without its first `-`, as a long option or as any number of short options.
-    fn read_options<'a>(&mut self, word: &str, following: &mut impl Iterator<Item = &'a str>) -> Result<(), String> {
+    fn read_options<'a>(&mut self, word: &str, following: &mut impl Iterator<Item = &'a str>) -> Result<(), Error> {
         if let Some(long) = word.strip_prefix('-') {
             let (name, value) = long.split_once('=').map_or((long, None), |(name, value)| (name, Some(value)));
             return self.add_option(name, value, following);
         }
         for (at, letter) in word.char_indices() {
-            let name =
-                long_name(letter, self.verb()).ok_or_else(|| format!("the option `-{letter}` is not allowed"))?;
+            let name = long_name(letter, self.verb())
+                .ok_or_else(|| Error::input(format!("the option `-{letter}` is not allowed")))?;
             let rest = &word[at + letter.len_utf8()..];
             if !has(SWITCHES, name) || rest.starts_with('=') {
                 let value = (!rest.is_empty()).then(|| rest.strip_prefix('=').unwrap_or(rest));
@@ -97,15 +99,17 @@ impl Command {
         name: &str,
         value: Option<&str>,
         following: &mut impl Iterator<Item = &'a str>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         // `--containers` takes a value in `kubectl set`, but is a switch in `kubectl top`.
         let is_switch = has(SWITCHES, name) && !(name == "containers" && self.verb() == "set");
         let value = match value {
             _ if has(CONNECTION, name) => {
-                return Err(format!("`--{name}` chooses a cluster or a user, and commands get those of the run"));
+                return Err(Error::input(format!(
+                    "`--{name}` chooses a cluster or a user, and commands get those of the run"
+                )));
             }
             _ if ![SWITCHES, VALUED, FILES].iter().any(|list| has(list, name)) => {
-                return Err(format!("the option `--{name}` is not allowed"));
+                return Err(Error::input(format!("the option `--{name}` is not allowed")));
             }
             Some(value) => value,
             None if is_switch => "true",
@@ -114,13 +118,13 @@ impl Command {
             None => following
                 .next()
                 .filter(|value| !value.starts_with('-') || value.parse::<i64>().is_ok())
-                .ok_or_else(|| format!("`--{name}` has no value"))?,
+                .ok_or_else(|| Error::input(format!("`--{name}` has no value")))?,
         };
         self.options.push((name.to_owned(), value.to_owned()));
         Ok(())
     }
 
-    fn check_verb(&self) -> Result<(), String> {
+    fn check_verb(&self) -> Result<(), Error> {
         let is_allowed = match (self.verb(), self.operands.get(1).map(String::as_str)) {
             ("apply", Some("edit-last-applied")) | ("create", Some("token")) => false,
             ("create", kind) => kind.is_none_or(|kind| has(CREATED, kind)),
@@ -130,20 +134,22 @@ impl Command {
         };
         let subcommand = self.operands.iter().take(2).cloned().collect::<Vec<_>>().join(" ");
         let why = "only subcommands that do nothing but send requests to the run's cluster are";
-        is_allowed.then_some(()).ok_or_else(|| format!("`kubectl {subcommand}` is not allowed: {why}"))
+        is_allowed.then_some(()).ok_or_else(|| Error::input(format!("`kubectl {subcommand}` is not allowed: {why}")))
     }
 
-    fn check_files(&self) -> Result<(), String> {
+    fn check_files(&self) -> Result<(), Error> {
         let reads_file = |format: &&str| format.split('=').next().is_some_and(|name| name.ends_with("file"));
         if let Some(format) = self.values("output").find(reads_file) {
-            return Err(format!("the output format `{format}` reads a file"));
+            return Err(Error::input(format!("the output format `{format}` reads a file")));
         }
         let is_in_contract_directory = |file: &&str| {
             let mut parts = Path::new(file).components();
             !file.contains([':', '"']) && parts.all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
         };
         let outside = self.files().find(|file| !is_in_contract_directory(file));
-        outside.map_or(Ok(()), |file| Err(format!("`{file}` is not in or below the directory of the contract")))
+        outside.map_or(Ok(()), |file| {
+            Err(Error::input(format!("`{file}` is not in or below the directory of the contract")))
+        })
     }
 
     fn verb(&self) -> &str {
@@ -240,7 +246,7 @@ mod tests {
             ("rm -r /", "does not begin with `kubectl`"),
         ] {
             let found = Command::parse(text).unwrap_err();
-            assert!(found.contains(why), "{text}: {found}");
+            assert!(found.message.contains(why), "{text}: {found}");
         }
     }
 }

@@ -87,9 +87,6 @@ impl Contract {
     }
 
     /// Parses and validates a whole contract, including the top-level keys that `sections` define.
-    ///
-    /// # Errors
-    /// As [`Self::parse`].
     pub fn parse_with(file: &str, text: &str, sections: &[Section]) -> Result<Self, Problems> {
         let document = Document::parse(file, text).map_err(only)?;
         let mut allowed = yaml::field_names::<Self>().to_vec();

@@ -4,6 +4,7 @@ use super::reference::{OverlayFilter, Ref};
 use super::request::Request;
 use super::store::SecretKey;
 use crate::Situation;
+use gauntlet_findings::Error;
 use gauntlet_findings::duration::HumanDuration;
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_manifests::yaml::Located;
@@ -207,12 +208,12 @@ impl serde::Serialize for Percent {
 }
 
 impl std::str::FromStr for Percent {
-    type Err = String;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+    fn from_str(text: &str) -> Result<Self, Error> {
         let share = text.strip_suffix('%').and_then(|number| number.trim().parse().ok());
         let share = share.filter(|share| (0.0..=100.0).contains(share));
-        share.map(Self).ok_or_else(|| format!("`{text}` is not a percentage from `0%` to `100%`"))
+        share.map(Self).ok_or_else(|| Error::input(format!("`{text}` is not a percentage from `0%` to `100%`")))
     }
 }
 

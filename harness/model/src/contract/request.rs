@@ -1,6 +1,7 @@
 //! Templates of HTTP requests, and the values that are extracted from their responses. The entries under `records` and
 //! `pipelines` use these templates.
 
+use gauntlet_findings::Error;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -209,19 +210,21 @@ impl Part {
 }
 
 impl TryFrom<String> for Part {
-    type Error = String;
+    type Error = Error;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, Error> {
         match text.split_once(':') {
             _ if text.starts_with('/') => Ok(Self::Pointer(text)),
             _ if text == "body" => Ok(Self::Body),
             Some(("header", name)) => Ok(Self::Header(name.trim().to_owned())),
             Some(("regex", pattern)) => match Regex::new(pattern) {
                 Ok(pattern) if pattern.captures_len() > 1 => Ok(Self::Pattern(pattern)),
-                Ok(_) => Err(format!("`{pattern}` has no group in parentheses")),
-                Err(_) => Err(format!("`{pattern}` is not a regular expression")),
+                Ok(_) => Err(Error::input(format!("`{pattern}` has no group in parentheses"))),
+                Err(_) => Err(Error::input(format!("`{pattern}` is not a regular expression"))),
             },
-            _ => Err(format!("`{text}` is not a JSON pointer such as `/id`, `header:NAME`, `regex:PATTERN` or `body`")),
+            _ => Err(Error::input(format!(
+                "`{text}` is not a JSON pointer such as `/id`, `header:NAME`, `regex:PATTERN` or `body`"
+            ))),
         }
     }
 }

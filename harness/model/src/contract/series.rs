@@ -1,5 +1,6 @@
 //! Example time series under which an alert must fire or stay silent.
 
+use gauntlet_findings::Error;
 use serde::Deserialize;
 
 /// A series and its values, such as `redis_up{job="redis"} 0`.
@@ -50,19 +51,19 @@ impl Course {
 }
 
 impl TryFrom<String> for Series {
-    type Error = String;
+    type Error = Error;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, Error> {
         let parsed = text.trim().rsplit_once(char::is_whitespace).and_then(|(name, values)| {
             let name = name.trim_end();
             let has_valid_name = !name.is_empty() && name.contains('{') == name.ends_with('}');
             Some(Self { name: name.to_owned(), course: Course::parse(values)? }).filter(|_| has_valid_name)
         });
         parsed.ok_or_else(|| {
-            format!(
+            Error::input(format!(
                 "`{text}` is not a series with its values; write `redis_up{{job=\"redis\"}} 0`, \
                  `errors_total 0+10` for one that rises by 10 each minute, or `up _` for one that is absent"
-            )
+            ))
         })
     }
 }

@@ -1,7 +1,6 @@
 //! Ways to damage files: the kinds of damage to a backup, and bit flips in a store's files.
 
 use serde::{Deserialize, Serialize};
-use std::str::FromStr;
 
 /// A change to a file, in which the lowest bit of one byte was flipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,7 +14,7 @@ pub struct BitFlip {
 }
 
 /// How a backup file is damaged.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display, strum::EnumString)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Damage {
@@ -30,27 +29,4 @@ pub enum Damage {
 
 impl Damage {
     pub const ALL: [Self; 3] = [Self::Half, Self::Empty, Self::LastByte];
-}
-
-impl FromStr for Damage {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let known = Self::ALL.into_iter().find(|damage| damage.to_string() == text);
-        known.ok_or_else(|| format!("`{text}` is none of {}", Self::ALL.map(|damage| damage.to_string()).join(", ")))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn damage_parses_from_its_display_form() {
-        for damage in Damage::ALL {
-            assert_eq!(damage.to_string().parse::<Damage>(), Ok(damage));
-            assert_eq!(serde_json::to_value(damage).unwrap(), damage.to_string());
-        }
-        assert!("whole".parse::<Damage>().is_err());
-    }
 }

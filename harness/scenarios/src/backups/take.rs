@@ -98,9 +98,6 @@ impl<'a> Target<'a> {
     }
 
     /// The PVC, accessed with the security context of the backup's pods.
-    ///
-    /// # Errors
-    /// As [`Target::cron_job`].
     pub async fn pvc(&self, ctx: &ScenarioContext) -> Result<Pvc, Error> {
         let cron_job = self.cron_job(ctx).await?;
         let security = cron_job.spec.job_template.spec.and_then(|job| job.template.spec?.security_context);

@@ -20,7 +20,6 @@ use std::sync::Arc;
 
 const CONTRACT: &str = "
 name: shop
-title: shop
 document: README
 overlays: {base: {path: base, default: true}}
 promises: [{id: kept, says: Nothing is lost, reference: README}]

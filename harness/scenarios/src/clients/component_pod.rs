@@ -56,9 +56,6 @@ impl<'a> ComponentPod<'a> {
     }
 
     /// As [`ComponentPod::start`]. `keys` are files under `/keys`, which a Secret holds.
-    ///
-    /// # Errors
-    /// As [`ComponentPod::start`].
     pub async fn start_with_keys(
         ctx: &'a InspectionContext,
         PodIdentity { namespace, labels }: PodIdentity,

@@ -156,9 +156,6 @@ impl<'a> Fleet<'a> {
 
     /// Starts the given writing clients, but no client for Services. Experiments use [`start_all`](super::start_all)
     /// instead.
-    ///
-    /// # Errors
-    /// As [`Fleet::add`].
     pub async fn writing(
         ctx: &'a InspectionContext,
         part: &str,

@@ -76,7 +76,7 @@ async fn read(output: impl AsyncRead + Unpin, on_event: impl Fn(&[Record])) -> R
         }
         line.clear();
     }
-    first_error.map_or(Ok(records), |error| Err(Error::harness(error)))
+    first_error.map_or(Ok(records), |error| Err(Error::harness(error.message)))
 }
 
 #[cfg(test)]

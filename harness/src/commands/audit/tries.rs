@@ -110,15 +110,10 @@ pub(super) mod tests {
 
     const SHOP: &str = "
 name: shop
-title: A shop
-document: none
 overlays: {production: {path: deploy, default: true}, staging: {path: staging}}
 promises:
   - {id: updates, says: updates are not noticed, reference: README, builtInChecks: [kubernetes.rolling-restart]}
 prerequisites: {namespaces: [shop]}
-workloads: []
-steadyState: {within: 5m}
-objectives: {}
 ";
 
     pub fn mutant(scenario: &str, promise: Option<&str>, check: Option<&str>) -> Mutant {

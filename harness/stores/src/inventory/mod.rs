@@ -28,9 +28,6 @@ pub async fn read(ctx: &LiveContext, store: &Store, within: Duration) -> Result<
 }
 
 /// As [`read`], but also samples the rows of each table. Sampling has to read every row.
-///
-/// # Errors
-/// As [`read`].
 pub async fn read_with_samples(ctx: &LiveContext, store: &Store) -> Result<Inventory, Unanswered> {
     ask(ctx, store, &WITH_SAMPLES, READ_WITHIN).await
 }

@@ -77,12 +77,35 @@ fn placeholders_stand_for_what_each_fault_can_hit() {
     assert_eq!(ended.words().matches("] fault: ").count(), 6, "{}", ended.words());
 }
 
+fn a_step_without_faults_has_checks_and_what_they_miss_is_listed() {
+    let steps = "steps:
+  - {wait: 12s, checks: [none-left-over, members-agree]}
+  - exec: {in: db, command: [redis-cli, flushall]}
+    checks: [data-kept]
+";
+    let files = [("app.yaml", include_str!("placeholders.yaml")), ("steps.yaml", steps)];
+    let ended = run_as_root(&files, "app.yaml --schedule steps.yaml --verbose");
+    assert_says(&ended, 1, &["db has lost data after step 2", "`members-agree` found nothing to judge", "log lines "]);
+    assert!(!ended.words().contains("log lines 0") && !ended.words().contains("connections 0"), "{}", ended.words());
+}
+
+fn data_kept_fails_a_store_with_a_pvc_that_saves_nothing() {
+    let app = include_str!("placeholders.yaml").replace(r#""yes", --appendfsync, always"#, r#""no", --save, """#);
+    let steps = "steps: [{faults: [{stop: $all}], checks: [data-kept]}]";
+    let ended = run_as_root(&[("app.yaml", &app), ("steps.yaml", steps)], "app.yaml --schedule steps.yaml");
+    assert_says(&ended, 1, &["db has lost data"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         each_example_passes_as_a_junit_case_of_its_own,
         #[slow]
         placeholders_stand_for_what_each_fault_can_hit,
+        #[slow]
+        a_step_without_faults_has_checks_and_what_they_miss_is_listed,
+        #[slow]
+        data_kept_fails_a_store_with_a_pvc_that_saves_nothing,
         steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff,
         a_test_without_its_program_is_inconclusive_unless_the_contract_names_it,
     ]

@@ -49,7 +49,7 @@ pub struct InjectedFault {
     pub workloads: Vec<String>,
     /// The workloads or the Secret as the fault names them, which may be with a namespace.
     pub targets: Vec<String>,
-    pub call: Option<Call>,
+    pub calls: Vec<Call>,
     pub injected_us: u64,
     /// When the effect was proven.
     pub effective_us: u64,

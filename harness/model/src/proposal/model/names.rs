@@ -128,7 +128,7 @@ impl<'a> Names<'a> {
             ManifestName::Replicated(name) => {
                 let is_scaled =
                     |workload: &Workload<'_>| workload.kind == "DaemonSet" || workload.scaled_from.is_some();
-                self.check_property(name, "has one pod, and so no replica", |workload| {
+                self.check_property(name, "has one pod, and so no replica and no peer", |workload| {
                     workload.replicas() > 1 || is_scaled(workload)
                 })
             }

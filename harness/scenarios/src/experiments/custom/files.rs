@@ -68,9 +68,6 @@ fn has_steps(file: &Path) -> bool {
 
 /// Reads the test in this file. If the file has one experiment, the test takes that experiment's name. Otherwise the
 /// test is named after the file.
-///
-/// # Errors
-/// As [`find`].
 pub fn read(path: &Path) -> Result<&'static Test, Error> {
     let file = path.strip_prefix(".").unwrap_or(path).display().to_string();
     let text = gauntlet_machine::confinement::text(&file, gauntlet_machine::confinement::open(path)?)?;

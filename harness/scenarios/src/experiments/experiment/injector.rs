@@ -290,15 +290,15 @@ impl Injector for LiveInjector<'_> {
 /// The record of a fault that is injected now.
 fn injected(fault: &Fault, resolved: &Chosen) -> InjectedFault {
     let shape = fault.shape();
-    let call = match fault {
-        Fault::Calls(calls) => Some(Call {
-            caller: without_namespace(&calls.from).to_owned(),
-            callee: without_namespace(&calls.to).to_owned(),
-            situation: calls.situation_with(&[]),
-            is_unanswered: matches!(calls.are, CallsAre::Unanswered),
-        }),
-        _ => None,
-    };
+    let mut calls = Vec::new();
+    if let Fault::Calls(written) = fault {
+        calls.extend(written.pairs().map(|(from, to)| Call {
+            caller: without_namespace(from).to_owned(),
+            callee: without_namespace(to).to_owned(),
+            situation: written.situation_with(&[]),
+            is_unanswered: matches!(written.are, CallsAre::Unanswered),
+        }));
+    }
     let targets = if let Fault::RenewCertificate(secret) = fault { vec![secret.0.as_str()] } else { fault.workloads() };
     let named = fault.workloads().into_iter().map(without_namespace);
     let mut workloads: Vec<String> = named.map(str::to_owned).collect();
@@ -316,7 +316,7 @@ fn injected(fault: &Fault, resolved: &Chosen) -> InjectedFault {
         nodes: resolved.nodes.clone(),
         workloads,
         targets: targets.into_iter().map(str::to_owned).collect(),
-        call,
+        calls,
         injected_us,
         effective_us: injected_us,
         healing_us: None,

@@ -100,14 +100,14 @@ impl Reversals {
         let all = std::mem::take(&mut *self.0.lock());
         for (api, name, reversal) in all.into_iter().rev() {
             let reverted = revert(ctx, &api, &name, reversal).boxed().await;
-            reverted.map_err(|why| Error::harness(format!("cannot revert what the test has done to {name}: {why}")))?;
+            reverted.map_err(|error| error.doing(format!("cannot revert what the test has done to {name}")))?;
         }
         Ok(())
     }
 }
 
-async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, reversal: Reversal) -> Result<(), String> {
-    let message = |error: kube::Error| error_message(&error);
+async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, reversal: Reversal) -> Result<(), Error> {
+    let message = |error: kube::Error| Error::harness(error_message(&error));
     match reversal {
         Reversal::Restore { changed, before } => {
             let patch = Patch::Merge(earlier_values(&changed, &before));
@@ -124,7 +124,7 @@ async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, rev
         Reversal::Delete => {
             unless_missing(api.delete(name, &DeleteParams::foreground()).await).map_err(message)?;
             let is_gone = async || match api.get_opt(name).await.map_err(message)? {
-                Some(_) => Err("it still exists".to_owned()),
+                Some(_) => Err(Error::harness("it still exists")),
                 None => Ok(()),
             };
             let gone = ctx

@@ -11,6 +11,8 @@ use super::{actions, situations, subject};
 use crate::clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
 use crate::experiments::schedule::{self, Action, Impact, Limits, Schedule, Step};
 use futures::FutureExt;
+use futures::future::BoxFuture;
+use gauntlet_checks::experiment::NamedCheck;
 use gauntlet_checks::experiment::terms::{DRAINED, StatedLimits, Terms};
 use gauntlet_checks::kinds::STEADY_STATE;
 use gauntlet_engine::ScenarioContext;
@@ -66,8 +68,6 @@ impl Run<'_> {
         learn_requests(experiment.ctx, entry);
         let interval = recorder.begin(Terms::new(self.promise, BETWEEN_FAULTS, self.steady_within()));
         let stage = Stage { experiment, interval };
-        let sources = entry.checks_over_all().flat_map(|check| check.definition().reads).copied().collect();
-        let moments = watch::Sender::default();
         let take = async {
             let is_steady = self.take_and_revert(stage, steps.iter().cloned().collect()).boxed().await?;
             // Results about all steps are described as those of the first.
@@ -76,14 +76,10 @@ impl Run<'_> {
                     all.terms.situation = first.terms.situation.clone();
                 }
             });
-            recorder.healed(interval);
-            recorder.recovered(interval, is_steady);
-            recorder.pose(interval, entry.checks_over_all());
-            moments.send_replace(Moment::Recovered);
-            recorder.decide(interval).await.map(|_| is_steady)
+            Ok(is_steady)
         };
         let all: Vec<&Step> = steps.iter().map(|pending| &pending.step).collect();
-        samplers::beside(stage, &sources, &all, &moments, take.boxed()).await
+        judged(stage, entry.checks_over_all().collect(), &all, take.boxed()).await
     }
 
     /// Runs the steps, and then reverts their changes. Changes are reverted even after a failure, since the file's next
@@ -100,7 +96,7 @@ impl Run<'_> {
         if self.entry.impact == Impact::ZeroDowntime || !self.entry.services.is_empty() {
             // The clients' limits also apply to the aftermath of the last step, such as a rollout that it started, so
             // wait for the steady state.
-            self.enter_steps();
+            self.enter_steps(vec![]);
             ctx.wait_for_steady_state(self.steady_within()).await.ok();
             fleet.progress(SERVED, SERVED_WITHIN).await?;
         }
@@ -119,10 +115,11 @@ impl Run<'_> {
         Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
     }
 
-    /// Begins a period in which clients have the limits for steps without faults.
-    fn enter_steps(&self) {
+    /// Begins a period in which clients have the limits for steps without faults, and these.
+    fn enter_steps(&self, mut limits: Vec<StatedLimits>) {
+        limits.extend(stated(&self.entry.services, self.promise));
         let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
-        self.experiment.fleet.enter(situation, stated(&self.entry.services, self.promise));
+        self.experiment.fleet.enter(situation, limits);
     }
 
     fn steady_state(&self) -> Check {
@@ -134,12 +131,29 @@ impl Run<'_> {
         self.experiment.ctx.overlay_contract().contract.steady_state.within.0
     }
 
-    /// Takes a step without faults. Returns whether it has passed.
-    async fn act(&self, stage: Stage<'_>, action: &Located<Action>) -> Result<bool, Error> {
+    /// Takes a step without faults. Its checks judge the time until the deployment is steady again. Returns whether
+    /// the experiment can go on.
+    async fn act_and_check(&self, all: Stage<'_>, pending: &Pending, action: &Located<Action>) -> Result<bool, Error> {
+        let step = &pending.step;
+        if step.checks.is_empty() {
+            return self.act(all, action, vec![]).await;
+        }
+        let terms = self.terms(step, self.situation(pending));
+        let stage = Stage { interval: self.experiment.recorder.begin(terms.clone()), ..all };
+        let steady = self.steady_state().when(terms.situation);
+        let take = async {
+            Ok(self.act(stage, action, terms.limits).await?
+                && self.experiment.ctx.check_steady_state(&steady, terms.recovers_within).await)
+        };
+        judged(stage, step.checks.iter().map(|check| check.value).collect(), &[], take.boxed()).await
+    }
+
+    /// Returns whether the action has passed.
+    async fn act(&self, stage: Stage<'_>, action: &Located<Action>, limits: Vec<StatedLimits>) -> Result<bool, Error> {
         let experiment = self.experiment;
         save(experiment.ctx, self.entry)?;
         experiment.ctx.phase(Phase::Observe);
-        self.enter_steps();
+        self.enter_steps(limits);
         let mut steady = self.steady_state();
         if !experiment.recorder.is_built_in && matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
             let place = format!("in the step at {}:{}", experiment.file, action.line);
@@ -157,7 +171,7 @@ impl Run<'_> {
         let mut has_acted = false;
         while let Some(pending) = queue.pop_front() {
             if let Some(action) = pending.step.action() {
-                if !self.act(stage, action).boxed().await? {
+                if !self.act_and_check(stage, &pending, action).boxed().await? {
                     // A failed action does not mean that the clients were affected, so the system still counts as
                     // steady.
                     return Ok(true);
@@ -265,6 +279,28 @@ impl Run<'_> {
         }
         terms
     }
+}
+
+/// Does the work of an interval beside the samplers of its checks, and then asks those. The work returns whether the
+/// deployment is steady, and so does this.
+async fn judged(
+    stage: Stage<'_>,
+    checks: Vec<NamedCheck>,
+    steps: &[&Step],
+    work: BoxFuture<'_, Result<bool, Error>>,
+) -> Result<bool, Error> {
+    let recorder = &stage.experiment.recorder;
+    let sources = checks.iter().flat_map(|check| check.definition().reads).copied().collect();
+    let moments = watch::Sender::default();
+    let judge = async {
+        let is_steady = work.await?;
+        recorder.healed(stage.interval);
+        recorder.recovered(stage.interval, is_steady);
+        recorder.pose(stage.interval, checks);
+        moments.send_replace(Moment::Recovered);
+        recorder.decide(stage.interval).await.map(|_| is_steady)
+    };
+    samplers::beside(stage, &sources, steps, &moments, judge.boxed()).await
 }
 
 /// Converts the limits in an experiment file to the judge's form.

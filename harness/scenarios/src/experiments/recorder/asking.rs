@@ -3,13 +3,13 @@
 use super::Recorder;
 use gauntlet_checks::experiment::{Answer, Excuse, Judge, Judgement, NamedCheck, Undecided};
 use gauntlet_engine::histories::ClientHistories;
-use gauntlet_findings::{Error, findings};
+use gauntlet_findings::{Error, Finding, findings};
+use gauntlet_recording::Subject;
 use parking_lot::Mutex;
 use std::time::Duration;
 
 findings! {
-    NothingJudged { check: String } = "nothing-judged"
-        => format!("not tested: `{check}`, since it found nothing to judge");
+    NothingJudged { check: String } = "nothing-judged" => format!("`{check}` found nothing to judge");
 }
 
 /// Every check has a shorter time limit of its own.
@@ -99,11 +99,11 @@ impl Recorder<'_> {
                 false
             });
             if question.open.is_empty() && !question.has_judged {
-                let finding = NothingJudged { check: question.check.to_string() };
+                let finding = Finding::from(NothingJudged { check: question.check.to_string() });
                 if self.is_built_in {
-                    self.ctx.note(gauntlet_findings::Finding::from(finding).to_string())
+                    self.ctx.note(finding.to_string());
                 } else {
-                    all.remark(finding)
+                    self.ctx.record_gap(Subject::entry(format!("a part of {}", self.facts.scenario)), finding);
                 }
             }
             !is_repeated && !question.open.is_empty()

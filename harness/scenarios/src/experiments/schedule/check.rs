@@ -64,6 +64,10 @@ impl<'de> Deserialize<'de> for Written {
     }
 }
 
+/// The list under `checks`.
+#[derive(Deserialize)]
+pub(super) struct List(#[serde(deserialize_with = "list")] pub Vec<Located<NamedCheck>>);
+
 /// Reads the list under `checks`.
 pub(super) fn list<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Located<NamedCheck>>, D::Error> {
     let written = Vec::<Located<Written>>::deserialize(deserializer)?.into_iter();

@@ -28,6 +28,10 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
         }
     }
     for check in &entry.checks {
+        if entry.faults().next().is_none() && !check.definition().spans_steps {
+            validation.add(check, format!("`{}` needs a step with `faults`, or belongs under a step", check.value));
+            continue;
+        }
         lacking_fault(check.value, entry.faults()).into_iter().for_each(|problem| validation.add(check, problem));
     }
     let has_renewals = !validation.contract.entries::<Renewal>().is_empty();
@@ -97,7 +101,7 @@ fn placeholder_problem(entry: &Schedule, timed: &TimedFault) -> Option<&'static 
 fn lacking_fault<'a>(check: NamedCheck, faults: impl Iterator<Item = &'a Fault>) -> Option<String> {
     let definition = check.definition();
     let mut shapes = faults.map(Fault::shape).peekable();
-    if shapes.peek().is_none() && !definition.spans_steps {
+    if shapes.peek().is_none() && definition.wanted.is_none() && !definition.applies_to_actions() {
         return Some(format!("`{check}` needs a step with `faults`"));
     }
     let wanted = definition.wanted?;
@@ -138,6 +142,7 @@ fn action_problem(step: &Step, action: &Action, is_last_step: bool) -> Option<&'
         Action::HelmUninstalls if !is_last_step || !step.faults.is_empty() => {
             Some("`helm-uninstalls` is the last step")
         }
+        Action::HelmUninstalls if !step.checks.is_empty() => Some("`helm-uninstalls` leaves nothing to check"),
         Action::AwaitSettled | Action::RunRenewal if step.faults.is_empty() => {
             Some("this action belongs under the `meanwhile` of a step with `faults`")
         }

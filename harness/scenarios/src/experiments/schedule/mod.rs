@@ -208,15 +208,22 @@ impl Schedule {
         self.impact != Impact::ReadOnly && self.actions().any(|action| action.may_change())
     }
 
+    fn has_checks_in_steps(&self) -> bool {
+        self.steps.iter().any(|step| !step.checks.is_empty())
+    }
+
     /// Why the schedule's keys contradict its steps, if they do.
     fn contradiction(&self) -> Option<&'static str> {
         let changes_without_fault = self.may_change() && self.steps.iter().any(|step| step.faults.is_empty());
         let changes_objects = self.actions().any(|action| action.changes_objects());
-        let has_checks = !self.checks.is_empty() || self.steps.iter().any(|step| !step.checks.is_empty());
+        let has_checks = !self.checks.is_empty() || self.has_checks_in_steps();
         let judges_clients = has_checks || self.limits().next().is_some() || self.for_each.is_some();
         match self.impact {
             Impact::DataLoss if judges_clients => {
                 Some("with `impact: data-loss` no clients run, which `checks`, `forEach` and `services` need")
+            }
+            Impact::ReadOnly if self.has_checks_in_steps() => {
+                Some("with `impact: read-only` no clients run, which `checks` need")
             }
             Impact::ReadOnly if changes_objects || self.faults().next().is_some() || self.for_each.is_some() => {
                 Some("`impact: read-only` excludes faults, `forEach`, `apply`, `patch`, `scale` and `delete`")
@@ -286,7 +293,8 @@ impl Entry for Schedule {
 
     fn validate(&self, validation: &mut Validation<'_>) {
         validation.not_empty(&self.name);
-        if self.faults().next().is_none() && self.actions().all(|action| matches!(action.value, Action::Wait(_))) {
+        let only_waits = self.actions().all(|action| matches!(action.value, Action::Wait(_)));
+        if self.faults().next().is_none() && only_waits && !self.has_checks_in_steps() {
             validation.add(&self.name, "an experiment needs steps that do or check something");
         }
         self.contradiction().into_iter().for_each(|problem| validation.add(&self.name, problem));

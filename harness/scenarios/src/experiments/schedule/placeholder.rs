@@ -120,8 +120,13 @@ impl Placeholder {
     }
 
     fn of_calls(Calls { from, to, ports, .. }: &Calls) -> Result<Option<Self>, Misplaced> {
-        let of_caller = look_up(from, "a caller", &OF_CALLS)?;
-        let of_callee = look_up(to, "a callee", &OF_CALLS)?;
+        let of_end = |end: &Targets, place| match &end.0[..] {
+            [target] => look_up(target.name(), place, &OF_CALLS),
+            several if several.iter().any(|target| is_placeholder(target.name())) => Err(Misplaced::AmongOthers),
+            _ => Ok(None),
+        };
+        let of_caller = of_end(from, "a caller")?;
+        let of_callee = of_end(to, "a callee")?;
         if of_callee.is_some() && !ports.is_empty() {
             return Err(Misplaced::Ports);
         }

@@ -27,7 +27,7 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
     lines.push("steps:".to_owned());
     for step in &entry.steps {
         if let Some(action) = step.action() {
-            lines.push(format!("  - {}", flow(&written(action, redactor))));
+            lines.push(format!("  - {}", flow(&step.with_checks(written(action, redactor)))));
             continue;
         }
         lines.push("  - faults:".to_owned());
@@ -116,6 +116,7 @@ steps:
   - {patch: {resource: [{kind: ConfigMap, metadata: {name: web}, data: {url: null}}]}}
   - {exec: {in: web, command: [ls], expect: {stdout: ""}, timeout: "5s"}}
   - await-steady
+  - {await-steady: null, checks: [one-primary]}
 "#;
         let read: Schedule = yaml::parse("schedule.yaml", text).unwrap();
         assert_eq!(print(&read, &Redactor::default()), text);

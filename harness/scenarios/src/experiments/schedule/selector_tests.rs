@@ -121,4 +121,9 @@ fn objects_and_ends_of_calls_are_named_or_all_or_each() {
         ["web", "$all", "$each"].iter().for_each(|name| assert_answer(kind, name, ""));
         assert_answer(kind, "$workers", "those are $all, $each");
     }
+    for (_, kind) in kinds_that_hit(&[Hits::EndOfCalls]) {
+        ["{all: web}", "{all: $each}", "[web, {all: db}]"].iter().for_each(|name| assert_answer(kind, name, ""));
+        assert_answer(kind, "{primary: db}", "hits whole workloads");
+        assert_answer(kind, "[web, $all]", "the only target");
+    }
 }

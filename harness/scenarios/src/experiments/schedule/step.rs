@@ -1,7 +1,8 @@
 //! One step of a schedule: faults that may overlap, what happens while they last, and what must hold.
-//! A step without faults has one action.
+//! A step without faults has one action, and may have checks.
 
 use super::action::Action;
+use super::check::List;
 use super::timing::{Condition, Resumed, TimedFault};
 use gauntlet_checks::experiment::NamedCheck;
 use gauntlet_faults::Fault;
@@ -13,6 +14,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::{Value, json};
 use std::fmt;
 use std::num::NonZeroU8;
 use std::sync::LazyLock;
@@ -59,6 +61,16 @@ impl Step {
         self.meanwhile.first().filter(|_| self.faults.is_empty())
     }
 
+    /// A step without faults as it is written, given how its action is.
+    pub(super) fn with_checks(&self, action: Value) -> Value {
+        if self.checks.is_empty() {
+            return action;
+        }
+        let mut step = if let Value::String(word) = action { json!({word: null}) } else { action };
+        step["checks"] = json!(self.checks);
+        step
+    }
+
     /// Whether this fault lasts until the deployment has settled after it.
     pub fn settles(&self, timed: &TimedFault) -> bool {
         if timed.has_own_end() {
@@ -83,7 +95,7 @@ impl Step {
 impl Serialize for Step {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.action() {
-            Some(action) => action.serialize(serializer),
+            Some(action) => self.with_checks(json!(action)).serialize(serializer),
             None => Self::serialize(self, serializer),
         }
     }
@@ -96,8 +108,8 @@ impl<'de> Deserialize<'de> for Step {
         let Located { value, line, column } = Located::<WrittenStep>::deserialize(deserializer)?;
         Ok(match value {
             WrittenStep::Faults(step) => step,
-            WrittenStep::Action(value) => {
-                Self { meanwhile: vec![Located { value: *value, line, column }], ..Self::default() }
+            WrittenStep::Action(value, checks) => {
+                Self { meanwhile: vec![Located { value: *value, line, column }], checks, ..Self::default() }
             }
         })
     }
@@ -105,7 +117,7 @@ impl<'de> Deserialize<'de> for Step {
 
 enum WrittenStep {
     Faults(Step),
-    Action(Box<Action>),
+    Action(Box<Action>, Vec<Located<NamedCheck>>),
 }
 
 impl<'de> Deserialize<'de> for WrittenStep {
@@ -124,32 +136,45 @@ impl<'de> Visitor<'de> for StepVisitor {
     }
 
     fn visit_str<E: Error>(self, word: &str) -> Result<WrittenStep, E> {
-        Deserialize::deserialize(word.into_deserializer()).map(WrittenStep::Action)
+        Deserialize::deserialize(word.into_deserializer()).map(|action| WrittenStep::Action(action, vec![]))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WrittenStep, A::Error> {
         static FIRST_KEYS: LazyLock<Vec<&str>> = LazyLock::new(|| [field_names::<Action>(), &STEP_KEYS].concat());
-        let key: String = map.next_key()?.ok_or_else(|| Error::custom("this step is empty"))?;
+        let mut key: String = map.next_key()?.ok_or_else(|| Error::custom("this step is empty"))?;
+        let mut checks = Vec::new();
+        if key == "checks" {
+            checks = map.next_value::<List>()?.0;
+            key = map.next_key()?.ok_or_else(|| Error::custom("a step needs `faults` or an action, such as `wait`"))?;
+        }
         if !FIRST_KEYS.contains(&key.as_str()) {
             return Err(Error::unknown_field(&key, &FIRST_KEYS));
         }
         let whole = MapAccessDeserializer::new(Resumed { key: Some(key.clone()), map: &mut map });
         if STEP_KEYS.contains(&key.as_str()) {
-            let step = Step::deserialize(whole)?;
-            let has_fault = !step.faults.is_empty();
-            return has_fault.then_some(WrittenStep::Faults(step)).ok_or_else(|| Error::custom("`faults` is empty"));
+            let mut step = Step::deserialize(whole)?;
+            step.checks.extend(checks);
+            return if step.faults.is_empty() {
+                Err(Error::custom("`faults` is empty"))
+            } else {
+                Ok(WrittenStep::Faults(step))
+            };
         }
         let action = Deserialize::deserialize(whole)?;
-        match map.next_key::<String>()? {
-            Some(other) => Err(Error::custom(format!("`{other}` belongs under `{key}`, or in a step of its own"))),
-            None => Ok(WrittenStep::Action(action)),
+        while let Some(other) = map.next_key::<String>()? {
+            if other != "checks" {
+                return Err(Error::custom(format!("`{other}` belongs under `{key}`, or in a step of its own")));
+            }
+            checks.extend(map.next_value::<List>()?.0);
         }
+        Ok(WrittenStep::Action(action, checks))
     }
 }
 
 /// The schema of an entry of `steps`.
 pub(super) fn schema(generator: &mut SchemaGenerator) -> Schema {
-    let forms = [generator.subschema_for::<Step>(), generator.subschema_for::<Action>()];
+    let action_with_checks = json_schema!({"type": "object", "required": ["checks"], "not": {"required": ["faults"]}});
+    let forms = [generator.subschema_for::<Step>(), generator.subschema_for::<Action>(), action_with_checks];
     json_schema!({"type": "array", "items": {"anyOf": forms}})
 }
 

@@ -7,7 +7,7 @@ use super::placeholder::{Placeholder, WorkloadSet, is_placeholder};
 use super::step::Step;
 use super::timing::{Condition, TimedFault};
 use gauntlet_faults::Fault;
-use gauntlet_faults::target::Target;
+use gauntlet_faults::target::{ONLY_NAMES, Target};
 use gauntlet_model::contract::check::Validation;
 
 pub fn check(step: &Step, validation: &mut Validation<'_>) {
@@ -40,8 +40,8 @@ fn settings_problem(fault: &Fault) -> Option<&'static str> {
     let has = |is_such: fn(&Target) -> bool| fault.targets().any(is_such);
     if has(|target| matches!(target, Target::MostSentinels(_))) && !matches!(fault, Fault::Crash(_)) {
         Some("`most-sentinels` is a target only for `crash`")
-    } else if has(|target| !matches!(target, Target::One(_) | Target::All(_))) && fault.whole_workloads().is_some() {
-        Some("this fault hits whole workloads, so give only their names")
+    } else if has(|target| !target.may_be_whole()) && fault.whole_workloads().is_some() {
+        Some(ONLY_NAMES)
     } else if has(|target| matches!(target, Target::Node(_))) && fault.nodes().is_none() {
         Some("`node` is a target only for faults on nodes")
     } else {
@@ -249,7 +249,12 @@ mod tests {
             ("faults: [{dns-outage, id: a}, {kill: web, after: {unready: a}}]", "a fault on pods"),
             ("faults: [{calls: {from: web, to: web, are: reset}, for: 1s}], checks: [speed-returns]", ""),
             ("faults: [{stop-node-of: web}], checks: [synced-writes-kept]", "`stop-node-of: {all: db}`"),
-            ("faults: [dns-outage], checks: [new-pods-start]", "`kill` or `stop`"),
+            ("faults: [dns-outage], checks: [new-pods-start]", "replaces pods"),
+            ("wait: 1s, checks: [none-left-over]", ""),
+            ("checks: [one-primary], await-steady: null", ""),
+            ("wait: 1s, checks: [served-again]", "needs a step with `faults`"),
+            ("checks: [one-primary]", "needs `faults` or an action"),
+            ("helm-uninstalls: null, checks: [one-primary]", "leaves nothing to check"),
             ("faults: []", "`faults` is empty"),
             ("faults: [{calls: {from: web, to: web, are: {lossy: 0%}}}]", "from 1% to 100%"),
             ("scale: {workload: web, replicas: 3}", ""),

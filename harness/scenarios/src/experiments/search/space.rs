@@ -93,7 +93,7 @@ impl SearchSpace {
         }
         for (from, to) in &self.calls {
             for are in [CallsAre::Refused, CallsAre::Unanswered, CallsAre::Delayed(DELAY)] {
-                let calls = Calls { from: from.clone(), to: to.clone(), ports: vec![], are };
+                let calls = Calls::new(from.clone(), to.clone(), vec![], are);
                 all.push((Effect::Outage, Some(to), Fault::Calls(calls)));
             }
         }

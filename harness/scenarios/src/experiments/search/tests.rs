@@ -181,7 +181,7 @@ impl Fake {
 fn kills_web_in_long_outage(step: &Step) -> bool {
     step.faults.windows(2).any(|pair| {
         let takes_db = match &pair[0].fault {
-            Fault::Calls(Calls { to, .. }) => to == "db",
+            Fault::Calls(Calls { to, .. }) => to.names().eq(["db"]),
             fault => (fault.suspends() || fault.is_node_outage()) && fault.workloads() == ["db"],
         };
         let delay = pair[1].timing.plus.map_or(0, |time| time.0.as_secs());

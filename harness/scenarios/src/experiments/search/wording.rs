@@ -68,7 +68,7 @@ fn what(fault: &Fault) -> String {
         Fault::Restart(_) => format!("a rollout of {} begins", fault.workloads().join(" and ")),
         Fault::StartCronJob(cron_job) => format!("{} starts a Job", cron_job.0),
         Fault::DnsOutage => "DNS is down".to_owned(),
-        Fault::Calls(Calls { from, to, are, .. }) => format!("calls from {from} to {to} are {}", calls(*are)),
+        Fault::Calls(Calls { are, .. }) => format!("calls from {} are {}", fault.workloads().join(" to "), calls(*are)),
         other => format!("{} hits {pods}", other.key()),
     }
 }

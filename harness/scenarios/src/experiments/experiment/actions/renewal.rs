@@ -35,7 +35,7 @@ async fn run_commands(ctx: &ScenarioContext, procedure: &section::Renewal, check
         Kubectl { access: ctx.access(), run: &ctx.run, namespaces: ownership::namespaces(ctx.deployed_objects()) };
     for printed in &procedure.commands {
         ctx.note(printed.as_str());
-        let command = Command::parse(printed).map_err(Error::input)?;
+        let command = Command::parse(printed)?;
         let within = ctx.overlay_contract().contract.steady_state.within.0;
         let ended = kubectl.run(&command, ctx.contract_directory(), within).await?;
         if ended.exit_code != Some(0) {

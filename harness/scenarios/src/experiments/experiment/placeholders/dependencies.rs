@@ -8,6 +8,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::Fault;
 use gauntlet_faults::kinds::calls::{Calls, CallsAre};
+use gauntlet_faults::target::Targets;
 use gauntlet_faults::victims::{name_of, refers_to};
 use gauntlet_findings::{Error, Finding, findings};
 use std::collections::BTreeMap;
@@ -34,31 +35,26 @@ pub async fn may_have_any(ctx: &ScenarioContext, step: &Step) -> Result<Result<(
 pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let Some(Fault::Calls(written)) = step.faults_with_placeholder().next() else { return Ok(vec![]) };
     let fault = |dependency: &Dependency| {
-        Fault::Calls(Calls {
-            from: name_of(ctx, &dependency.caller),
-            to: name_of(ctx, &dependency.callee),
-            ports: if written.ports.is_empty() {
-                dependency.ports.iter().copied().collect()
-            } else {
-                written.ports.clone()
-            },
-            are: written.are,
-        })
+        let ports =
+            if written.ports.is_empty() { Vec::from_iter(dependency.ports.clone()) } else { written.ports.clone() };
+        Fault::Calls(Calls::new(name_of(ctx, &dependency.caller), name_of(ctx, &dependency.callee), ports, written.are))
     };
-    let is_end =
-        |end: &str, workload: &WorkloadRef| end.contains('$') || refers_to(end, &workload.namespace, &workload.name);
+    let is_end = |end: &Targets, workload: &WorkloadRef| {
+        end.names().any(|name| name.contains('$') || refers_to(name, &workload.namespace, &workload.name))
+    };
+    let [from, to] = [&written.from, &written.to].map(|end| Vec::from_iter(end.names()).join(", "));
     let mut found = calls::find(ctx).await?;
     found.retain(|dependency| is_end(&written.from, &dependency.caller) && is_end(&written.to, &dependency.callee));
     if found.is_empty() {
         ctx.inapplicable(NoDependencies);
         if !ctx.fault_intervals().is_empty() {
-            ctx.remark(NoMatchingCall { from: written.from.clone(), to: written.to.clone() });
+            ctx.remark(NoMatchingCall { from: from.clone(), to: to.clone() });
         }
     } else if !calls::has_real_requests(ctx) {
         ctx.remark(OnlyProbes);
     }
     let mut turns = Vec::new();
-    for group in grouped(found, written.from == EACH, written.to == EACH) {
+    for group in grouped(found, from == EACH, to == EACH) {
         let faults: Vec<Fault> = group.iter().filter(|dependency| !was_restarted(ctx, dependency)).map(fault).collect();
         turns.extend((!faults.is_empty()).then(|| step.with_faults_in_place(&faults)));
     }

@@ -74,7 +74,8 @@ pub(super) async fn at_start(ctx: &ScenarioContext, written: Vec<(usize, Step)>)
 }
 
 async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Result<Turns, Error> {
-    let is_migration = !step.checks.is_empty() && matches!(step.faults[0].fault, Fault::FailMigrations);
+    let is_migration = !step.checks.is_empty()
+        && step.faults.first().is_some_and(|timed| matches!(timed.fault, Fault::FailMigrations));
     Ok(match step.placeholder() {
         Some(Placeholder::Workloads(set)) => workloads::turns(ctx, step, set, reapplies).await?,
         Some(Placeholder::AllObjects) => {

@@ -1,6 +1,7 @@
 //! Samples what a release has changed: settings, pods, and what a new client finds in the stores.
 
 use super::{Cue, Moment};
+use crate::clients::checks::LossNotJudged;
 use crate::experiments::eviction::spare_node;
 use crate::experiments::replacement::configuration::Configuration;
 use crate::experiments::replacement::new_client::{connect, has_own_dataset};
@@ -13,6 +14,7 @@ use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
 use gauntlet_model::contract::store::Store;
+use gauntlet_recording::Subject;
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_stores::dataset::TestDataset;
 use gauntlet_stores::driver::{self, Members};
@@ -68,15 +70,17 @@ pub(super) async fn logins(cue: Cue<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Writes test data to the stores that keep data, and reads it with a new client after the recovery.
+/// Writes test data to the stores that keep data, and reads it with a new client after the recovery. A user who asks
+/// for that expects it of every store with a PVC, whatever its settings are.
 pub(super) async fn datasets(cue: Cue<'_>) -> Result<(), Error> {
     let ctx = cue.stage.experiment.ctx;
     let mut logins = Vec::new();
     let mut filled = Vec::new();
     for store in Vec::from_iter(ctx.overlay_contract().stores()) {
         let persistence = driver::for_store(store).tolerance(ctx.overlay_contract(), store).persistence;
+        let is_expected = !cue.stage.experiment.recorder.is_built_in && !store.is_cache();
         match connect(ctx, store).await? {
-            Ok(client) if has_own_dataset(store) && persistence != Persistence::Never => {
+            Ok(client) if has_own_dataset(store) && (is_expected || persistence != Persistence::Never) => {
                 client.fill(1).await?;
                 filled.push((store, Some(client.read().await?)));
             }
@@ -92,10 +96,13 @@ pub(super) async fn datasets(cue: Cue<'_>) -> Result<(), Error> {
     for (store, data) in &filled {
         let client = connect(ctx, store).await?;
         let mut login = login(ctx, store, client.as_ref().err().cloned(), &changed)?;
-        if let Ok(client) = &client
-            && let Some(data) = data
-        {
-            login.read = Some(read_back(ctx, store, client, data).await);
+        match (&client, data) {
+            (Ok(client), Some(data)) => login.read = Some(read_back(ctx, store, client, data).await),
+            (Ok(_), None) if has_own_dataset(store) && !cue.stage.experiment.recorder.is_built_in => {
+                let why = LossNotJudged { store: store.name.value.clone(), is_cache: true };
+                ctx.record_gap(Subject::entry("`data-kept`"), why.into());
+            }
+            _ => {}
         }
         logins.push(login);
     }

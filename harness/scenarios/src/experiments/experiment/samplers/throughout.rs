@@ -18,13 +18,20 @@ const LAST_LINES: i64 = 200;
 
 /// Records the states of pods, the status of stores, connections and logs until `work` has ended.
 pub async fn throughout<T>(experiment: &RunningExperiment<'_>, work: impl Future<Output = T>) -> T {
-    tokio::select! {
+    let ended = tokio::select! {
         biased;
         ended = experiment.recorder.beside(work) => ended,
         never = repeat(experiment, || stores::of_others(experiment)) => match never {},
         never = repeat(experiment, || calls(experiment)) => match never {},
         never = repeat(experiment, || logs(experiment)) => match never {},
-    }
+    };
+    experiment.ctx.note(experiment.recorder.write(|recording| {
+        let lines: usize = recording.logs.values().map(|log| log.lines.len()).sum();
+        let statuses: usize = recording.stores.values().map(Vec::len).sum();
+        let [states, calls] = [recording.cluster.len(), recording.calls.len()];
+        format!("recorded: states of pods {states}, of stores {statuses}, of connections {calls}; log lines {lines}")
+    }));
+    ended
 }
 
 async fn repeat<F: Future<Output = ()>>(experiment: &RunningExperiment<'_>, sample: impl Fn() -> F) -> Infallible {

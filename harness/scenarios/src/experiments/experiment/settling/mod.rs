@@ -80,8 +80,9 @@ fn workloads(stage: Stage<'_>, fault: &InjectedFault) -> Result<Vec<WorkloadRef>
 async fn outlast_caller(stage: Stage<'_>, fault: &InjectedFault) -> Result<(), Error> {
     let ctx = stage.experiment.ctx;
     let began_us = stage.read(|reader| reader.interval.began_us);
-    let tolerated =
-        workloads(stage, fault)?.first().map(|caller| probes::tolerated(caller, &ctx.view().snapshot(), began_us));
+    let mut callers = workloads(stage, fault)?;
+    callers.retain(|workload| fault.calls.iter().any(|call| call.caller == workload.name));
+    let tolerated = callers.iter().map(|caller| probes::tolerated(caller, &ctx.view().snapshot(), began_us)).max();
     let beyond_timeout = stage.experiment.recorder.facts.timeout.map(|timeout| timeout + BEYOND_TIMEOUT);
     let length = tolerated.max(beyond_timeout).unwrap_or_default().clamp(SHORTEST_OUTAGE, LONGEST_OUTAGE);
     ctx.note(format!("the outage lasts {}", seconds(micros(length))));

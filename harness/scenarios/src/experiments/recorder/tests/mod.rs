@@ -380,6 +380,19 @@ fn a_fault_is_classified_by_what_the_store_loses() {
 }
 
 #[test]
+fn the_new_pods_of_a_drain_or_a_rollout_have_to_start() {
+    let contract = contract();
+    for (effect, is_broken) in
+        [Effect::Evicted, Effect::RolledOut].into_iter().flat_map(|effect| [(effect, false), (effect, true)])
+    {
+        let mut scene = scene(&contract, NamedCheck::NewPodsStart, is_broken);
+        scene.fault().effect = effect;
+        scene.fault().victims.clear();
+        assert_eq!(scene.results(NamedCheck::NewPodsStart)[0].is_failed(), is_broken, "{effect:?}");
+    }
+}
+
+#[test]
 fn members_that_become_unready_after_an_eviction_break_no_quorum() {
     let contract = contract();
     let mut scene = scene(&contract, NamedCheck::QuorumKept, false);
