@@ -88,7 +88,7 @@ faults! {
     Calls(calls::Calls),
     /// Names do not resolve.
     DnsOutage = dns_outage::DnsOutage,
-    /// The API server is down. Nothing but `wait` can happen meanwhile.
+    /// The API server is down. Its step can only wait meanwhile.
     ApiOutage = api_outage::ApiOutage,
     /// The API server goes down right after these pods were killed, so that controllers have to catch up afterwards.
     ApiOutageAfterKill(api_outage::ApiOutageAfterKill),

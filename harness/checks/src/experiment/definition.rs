@@ -78,6 +78,8 @@ pub struct Definition {
     pub requirements: &'static [Requirement],
     /// Whether the check also applies before the first fault.
     pub needs_no_fault: bool,
+    /// Whether the check applies to a step without faults, although it asks something of faults.
+    follows_actions: bool,
     /// Whether an experiment that names the check has it judge all steps as one interval, and not each step.
     pub spans_steps: bool,
     /// Adds the limits that the check sets for the judge.
@@ -92,6 +94,7 @@ impl Definition {
             wanted: None,
             requirements: &[],
             needs_no_fault: false,
+            follows_actions: false,
             spans_steps: false,
             terms: |_, _| (),
         }
@@ -110,7 +113,11 @@ impl Definition {
     }
 
     pub(super) const fn also_before(self) -> Self {
-        Self { needs_no_fault: true, ..self }
+        Self { needs_no_fault: true, follows_actions: true, ..self }
+    }
+
+    pub(super) const fn also_after_actions(self) -> Self {
+        Self { follows_actions: true, ..self }
     }
 
     pub(super) const fn over_all_steps(self) -> Self {
@@ -123,7 +130,7 @@ impl Definition {
 
     /// Whether the check has something to judge after an action, without any fault.
     pub fn applies_to_actions(&self) -> bool {
-        self.needs_no_fault || (self.wanted.is_none() && !self.requirements.contains(&Requirement::Settling))
+        self.follows_actions || (self.wanted.is_none() && !self.requirements.contains(&Requirement::Settling))
     }
 
     /// Whether the check has something to judge after these faults.

@@ -115,18 +115,18 @@ named_checks! {
 
     /// A terminating pod serves for as long as Services may send it requests, and ends within its grace period.
     GracefulShutdown => [pods::graceful_shutdown].reads(&[Source::Terminations]).after(wanted::PODS_TERMINATE)
-        .over_all_steps();
+        .also_after_actions().over_all_steps();
     /// A pod that is missing when the API server goes down is replaced afterwards.
     ControllersCatchUp => [pods::controllers_catch_up].after(wanted::API_OUTAGE);
     /// The replacements of lost pods start. A remark names those that start only after the other faults have ended.
-    NewPodsStart => [pods::new_pods_start].after(wanted::PODS_REPLACED).requires(&[Settling]);
+    NewPodsStart => [pods::new_pods_start].after(wanted::PODS_REPLACED).also_after_actions().requires(&[Settling]);
 
     /// No liveness probe restarts a workload because something that it calls is away.
     CallerNotRestarted => [calls::caller_not_restarted].reads(&[Source::Restarts]).requires(&[Settling]);
     /// After the recovery, requests are as fast and as successful as before the first fault.
     SpeedReturns => [calls::speed_returns].reads(&[Source::Histories]);
     /// Every request ends before `clients.timeout`.
-    RequestsEnd => [calls::requests_end].requires(&[Timeout, Settling]);
+    RequestsEnd => [calls::requests_end].also_after_actions().requires(&[Timeout, Settling]);
 
     /// A job whose run the fault interrupts is run again.
     InterruptedRunsRepeated => [jobs::interrupted_runs_repeated].after(wanted::PODS_KILLED);
@@ -151,7 +151,7 @@ named_checks! {
     RollbackPossible => [releases::rollback_possible].after(wanted::BAD_RELEASE);
     /// No rollout has completed only because Gauntlet added a node. This check only warns.
     NeedsNoSpareNode => [releases::needs_no_spare_node].reads(&[Source::SpareNode]).after(wanted::ROLLOUT)
-        .over_all_steps();
+        .also_after_actions().over_all_steps();
     /// Servers present the new certificate.
     NewCertificateServed => [releases::new_certificate_served, releases::every_renewal_tried]
         .reads(&[Source::Certificates]).after(wanted::RENEWAL).requires(&[Action("run-renewal")])

@@ -20,7 +20,7 @@ findings! {
          replaced before the API server went down"
     );
     StartedAfterOutage { pods: String } = "started-after-outage"
-        => format!("not tested whether these pods start during the other faults, since they started too late: {pods}");
+        => format!("not tested whether these pods start under the faults, since they started only afterwards: {pods}");
     PodsLacking { pods: usize, wanted: usize } = "pods-lacking" => format!("it has {pods} of {wanted} pods");
     NoPodStarted = "no-pod-started" => "no container of a new pod has started";
 }
@@ -69,8 +69,8 @@ fn waits(old: &WorkloadState, state: &ClusterState) -> bool {
     old.is_serving && !new_pods(old, state).any(|pod| pod.has_started)
 }
 
-/// A pod that starts only after the other faults have ended shows nothing about them. Drains and rollouts choose their
-/// pods themselves, so each workload with a new pod counts.
+/// A pod that starts only after the other faults have ended shows nothing about them. Drains, rollouts and actions have
+/// no victims, so each workload with a new pod counts.
 pub fn new_pods_start(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
     let end = reader.recording.state_at(reader.recovery()?.at_us);
     let healing_us = reader.faults().filter(|fault| fault.lasts).filter_map(|fault| fault.healing_us).max();
@@ -82,8 +82,9 @@ pub fn new_pods_start(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         |old: &WorkloadState| deleted.iter().any(|hit| (&hit.namespace, &hit.name) == (&old.namespace, &old.name));
     let others = reader.before().workloads.iter().map(AsRef::as_ref);
     let others = others.filter(|old| !is_deleted(old) && old.is_serving && new_pods(old, end).next().is_some());
-    let has_others =
-        reader.faults().any(|fault| matches!(fault.effect, Effect::Evicted | Effect::RolledOut | Effect::Upgraded));
+    let replaces =
+        |fault: &InjectedFault| matches!(fault.effect, Effect::Evicted | Effect::RolledOut | Effect::Upgraded);
+    let has_others = reader.faults().next().is_none() || reader.faults().any(replaces);
     for workload in deleted.iter().copied().chain(others.filter(|_| has_others)) {
         let check = reader.check(NEW_PODS_START).about(Subject::workload(&workload.name));
         if waits(workload, end) {

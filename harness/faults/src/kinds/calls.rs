@@ -75,6 +75,7 @@ impl Kind for Calls {
             CallsAre::Delayed(delay) if delay.0.is_zero() || delay.0 > LONGEST_DELAY => {
                 Some("a delay is from 1ms to 10m")
             }
+            _ if self.ports.contains(&0) => Some("a port is from 1 to 65535"),
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         }

@@ -48,11 +48,12 @@ impl Kind for Partition {
 
     fn problem(&self) -> Option<&'static str> {
         let is_fixed = |target: &Target| matches!(target, Target::All(_) | Target::Pod(_) | Target::SamePod(_));
-        if self.from.0.iter().all(|target| is_fixed(target) && self.of.0.contains(target)) {
-            Some("both sides of the partition have the same pods")
-        } else {
-            None
-        }
+        let is_taken = |target: &Target| {
+            let of_whole = |side: &Target| matches!(side, Target::All(name) if target.workload() == Some(name));
+            (is_fixed(target) && self.of.0.contains(target))
+                || (target.may_be_whole() && self.of.0.iter().any(of_whole))
+        };
+        if self.from.0.iter().all(is_taken) { Some("both sides of the partition have the same pods") } else { None }
     }
 
     async fn reach(&self, ctx: &LiveContext) -> Result<Reach, Error> {

@@ -101,8 +101,10 @@ fn placeholder_problem(entry: &Schedule, timed: &TimedFault) -> Option<&'static 
 fn lacking_fault<'a>(check: NamedCheck, faults: impl Iterator<Item = &'a Fault>) -> Option<String> {
     let definition = check.definition();
     let mut shapes = faults.map(Fault::shape).peekable();
-    if shapes.peek().is_none() && definition.wanted.is_none() && !definition.applies_to_actions() {
-        return Some(format!("`{check}` needs a step with `faults`"));
+    if shapes.peek().is_none() {
+        let wanted = definition.wanted.map_or("such as `stop: web` or `restart: web`", |wanted| wanted.words);
+        let problem = format!("`{check}` judges what a fault does, so it needs a step with `faults`: {wanted}");
+        return if definition.applies_to_actions() { None } else { Some(problem) };
     }
     let wanted = definition.wanted?;
     if definition.applies_to(shapes) { None } else { Some(format!("`{check}` needs {}", wanted.words)) }

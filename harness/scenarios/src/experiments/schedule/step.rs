@@ -162,10 +162,15 @@ impl<'de> Visitor<'de> for StepVisitor {
         }
         let action = Deserialize::deserialize(whole)?;
         while let Some(other) = map.next_key::<String>()? {
-            if other != "checks" {
-                return Err(Error::custom(format!("`{other}` belongs under `{key}`, or in a step of its own")));
-            }
-            checks.extend(map.next_value::<List>()?.0);
+            let problem = match other.as_str() {
+                "checks" => {
+                    checks.extend(map.next_value::<List>()?.0);
+                    continue;
+                }
+                _ if STEP_KEYS.contains(&other.as_str()) => "is only for a step with `faults`".to_owned(),
+                _ => format!("belongs under `{key}`, or in a step of its own"),
+            };
+            return Err(Error::custom(format!("`{other}` {problem}")));
         }
         Ok(WrittenStep::Action(action, checks))
     }
