@@ -13,9 +13,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use gauntlet_recording::database_migration::{FAILED_HALFWAY, FAILS, RELEASE};
-use tokio::time::{Instant, sleep};
-use tokio_postgres::{Client, Config};
+use tokio_postgres::Client;
+use tokio_util::sync::CancellationToken;
 
+use crate::lifecycle::retry_until_reached;
 use crate::settings::env;
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
@@ -30,8 +31,6 @@ const ROWS: u32 = 10;
 
 /// How long to wait for the database, which may start at the same time as the migration.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
-
-const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Takes the migration lock, which is held until the connection closes. TCP keepalives let the server detect a dead
 /// client and release its lock.
@@ -59,7 +58,8 @@ pub async fn run(url_or_variable: &str) -> Result<ExitCode> {
     let mut server = postgres_link::system_database_config(url_or_variable)?;
     server.connect_timeout(Duration::from_secs(3)).application_name("gauntlet-migrations");
     let migrations = Migrations::from_env()?;
-    let client = connect(&server).await?;
+    let connect = || async { postgres_link::connect(&server).await.map_err(with_cause) };
+    let client = retry_until_reached("the database", ANSWERS_WITHIN, &CancellationToken::new(), connect).await?;
     match migrations.run(&client).await {
         Err(error) if error.is::<FailedHalfway>() => {
             eprintln!("{error:#}");
@@ -73,21 +73,6 @@ pub async fn run(url_or_variable: &str) -> Result<ExitCode> {
 #[derive(Debug, thiserror::Error)]
 #[error("{FAILS} is set")]
 struct FailedHalfway;
-
-/// Retries until the database accepts the connection.
-async fn connect(server: &Config) -> Result<Client> {
-    let until = Instant::now() + ANSWERS_WITHIN;
-    loop {
-        match postgres_link::connect(server).await {
-            Ok(client) => return Ok(client),
-            Err(error) if Instant::now() >= until => {
-                return Err(with_cause(error)).context("the database did not answer in time");
-            }
-            Err(error) => tracing::info!("waiting for the database: {:#}", with_cause(error)),
-        }
-        sleep(RETRY_INTERVAL).await;
-    }
-}
 
 impl Migrations {
     fn from_env() -> Result<Self> {

@@ -7,7 +7,7 @@ use gauntlet_findings::duration::micros;
 use gauntlet_findings::finding::{AsExpected, Finding, RequestFailed};
 use gauntlet_findings::words::milliseconds;
 use gauntlet_findings::{Outcome, findings};
-use gauntlet_histories::checkers::Shortfall;
+use gauntlet_histories::checkers::{Shortfall, TimeWindow};
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Reply};
 use gauntlet_model::contract::objective::CLIENTS_WAIT;
 use gauntlet_recording::check::{Check, CheckResult};
@@ -95,6 +95,26 @@ impl Answers {
         } else {
             check.inconclusive(Shortfall::NoHistory { client: self.endpoint.clone() })
         }
+    }
+}
+
+/// The requests to one endpoint in a period with faults.
+#[derive(Serialize, Deserialize)]
+pub struct LateRequests {
+    pub check: Check,
+    pub client: String,
+    pub endpoint: String,
+    pub window: TimeWindow,
+    pub requests_per_second: Option<u32>,
+}
+
+impl LateRequests {
+    /// An inconclusive result if a busy machine explains the failed requests, so that no limit can be checked.
+    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
+        let group = Some(OperationGroup::Service(self.endpoint.clone()));
+        let is_selected = |attempt: &&Attempt| attempt.group == group && self.window.contains(attempt.invoked.wall_us);
+        let slowness = why_late(history?.attempts.iter().filter(is_selected).collect(), self.requests_per_second)?;
+        Some(self.check.inconclusive(slowness))
     }
 }
 

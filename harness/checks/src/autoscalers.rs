@@ -152,6 +152,6 @@ impl Removals {
     }
 }
 
-fn timed_out(after: Duration, last_seen: String) -> Finding {
+pub(crate) fn timed_out(after: Duration, last_seen: String) -> Finding {
     Finding::from(TimedOut { after_us: micros(after), limit_us: None, last_seen: Some(last_seen) })
 }

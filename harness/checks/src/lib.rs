@@ -17,7 +17,8 @@
 //! - [`jobs_done`], [`interrupted_jobs`]: the jobs of pipelines; [`full_volume`], [`volumes`]: PVCs
 //! - [`pdbs`], [`zones`]: what protects pods; [`releases`], [`certificates`]: whether a change takes effect
 //! - [`scaling`]: when an autoscaler adds and removes pods; [`autoscalers`], [`thresholds`]: whether it did
-//! - [`backup_survival`], [`cron_jobs`]: backup Jobs; [`suspect_connections`]: warnings about NetworkPolicies
+//! - [`backup_survival`], [`incomplete_backups`], [`cron_jobs`]: backup Jobs
+//! - [`suspect_connections`]: warnings about NetworkPolicies
 //! - [`startup`]: why a workload does not start; [`conformance`]: compares manifests with a contract
 //! - [`grading`]: how a result counts for the verdict
 //! - [`expected_failure`]: known failures that do not affect the verdict
@@ -39,6 +40,7 @@ pub mod experiment;
 pub mod findings;
 pub mod full_volume;
 pub mod grading;
+pub mod incomplete_backups;
 pub mod input;
 pub mod interrupted_jobs;
 pub mod jobs_done;
@@ -101,6 +103,7 @@ saved::check_inputs! {
     returned::Returned = "returned", history;
     recovery::Recovery = "recovery", history;
     answers::Answers = "answers", history;
+    answers::LateRequests = "late-requests", history;
     new_jobs::NewJobs = "new-jobs", history;
     jobs_done::JobsDone = "jobs-done", history;
     serving::AlwaysAPod = "always-a-pod", alone;
@@ -131,6 +134,7 @@ saved::check_inputs! {
     thresholds::Decisions = "thresholds", alone;
     cron_jobs::Setting = "cron-job-setting", alone;
     backup_survival::Survival = "backup-survival", alone;
+    incomplete_backups::IncompleteBackup = "incomplete-backup", alone;
     suspect_connections::Suspects = "suspect-connections", alone;
 }
 

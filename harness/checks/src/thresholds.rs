@@ -90,6 +90,18 @@ mod tests {
     const HIGH: Step = Step { cpu: 63, memory: 94, adds: true };
 
     #[test]
+    fn each_promised_target_is_exceeded_alone() {
+        for (cpu, memory, expected) in [
+            (Some(70), Some(80), vec![(63, 72, false), (82, 72, true), (63, 94, true)]),
+            (Some(50), None, vec![(45, 0, false), (59, 0, true)]),
+            (None, None, vec![]),
+        ] {
+            let found: Vec<_> = steps(cpu, memory).iter().map(|step| (step.cpu, step.memory, step.adds)).collect();
+            assert_eq!(found, expected);
+        }
+    }
+
+    #[test]
     fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
         let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
         for (low, high, outcome) in [

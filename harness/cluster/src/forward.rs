@@ -14,7 +14,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use std::fmt;
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
+use tokio::io::DuplexStream;
 use tokio::task::JoinSet;
 
 /// A port of a pod.
@@ -127,22 +127,11 @@ async fn get_once(access: &Access, port: Port<'_>, path: &str) -> Result<Respons
     }
 }
 
-async fn exchange(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    path: &str,
-) -> Result<Response, Box<dyn std::error::Error + Send + Sync>> {
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    let request = Request::get(path).header(header::HOST, "localhost").body(Empty::<Bytes>::new())?;
-    let answer = async {
-        let response = sender.send_request(request).await?;
-        let status = response.status().as_u16();
-        let body = response.into_body().collect().await?.to_bytes();
-        Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
-    };
-    tokio::select! {
-        answer = answer => answer,
-        Err(error) = connection => Err(error.into()),
-    }
+async fn exchange(stream: DuplexStream, path: &str) -> Result<Response, Box<dyn std::error::Error + Send + Sync>> {
+    let request = Request::get(path).header(header::HOST, "localhost").body(Empty::new())?;
+    let mut streamed = start_request(stream, request).await?;
+    let body = (&mut streamed.body).collect().await?.to_bytes();
+    Ok(Response { status: streamed.status, body: String::from_utf8_lossy(&body).into_owned() })
 }
 
 #[cfg(test)]

@@ -8,15 +8,9 @@ use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use kube::api::{Api, DeleteParams, PostParams};
-use kube::runtime::conditions::is_deleted;
-use kube::runtime::wait::await_condition;
 use kube::{Resource, ResourceExt};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-
-/// How long a deleted Job may take to be gone.
-const GONE_WITHIN: Duration = Duration::from_secs(60);
 
 /// # Errors
 /// An API request failed. A missing CronJob is `Ok(None)`.
@@ -62,21 +56,10 @@ pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<S
 
 /// Creates a Job.
 pub async fn create(access: &Access, namespace: &str, job: Value) -> Result<(), Error> {
-    match create_in(access, namespace, job).await? {
-        true => Ok(()),
-        false => Err(Error::harness(format!("cannot create a job: there is no namespace {namespace}"))),
-    }
-}
-
-/// Creates a Job. Returns `false`, and creates nothing, if the namespace does not exist.
-async fn create_in(access: &Access, namespace: &str, job: Value) -> Result<bool, Error> {
     let job: Job = serde_json::from_value(job).with_context(|| "cannot build the Job")?;
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    match api.create(&PostParams::default(), &job).await {
-        Ok(_) => Ok(true),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-        Err(error) => Err(error).with_api_context(|| format!("cannot create the job {}", job.name_any())),
-    }
+    let created = api.create(&PostParams::default(), &job).await;
+    created.map(drop).with_api_context(|| format!("cannot create the job {}", job.name_any()))
 }
 
 /// Fetches a Job and removes the fields that the cluster added, so that the Job can be created again. Returns `None` if
@@ -110,35 +93,6 @@ pub async fn delete(access: &Access, namespace: &str, name: &str) -> Result<(), 
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     unless_missing(api.delete(name, &DeleteParams::background()).await)
         .with_api_context(|| format!("cannot delete the job {name}"))
-}
-
-/// Deletes the Job named `name`, waits until it is gone, and then creates `job`.
-///
-/// # Errors
-/// An API request failed, or the old Job was not deleted in time.
-pub async fn replace(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
-    delete_and_wait(access, namespace, name).await?;
-    create(access, namespace, job).await
-}
-
-/// Like [`replace`], but succeeds if the namespace no longer exists. This is for healing a fault: without the
-/// namespace, there is nothing left to heal.
-pub async fn restore(access: &Access, namespace: &str, name: &str, job: Value) -> Result<(), Error> {
-    delete_and_wait(access, namespace, name).await?;
-    create_in(access, namespace, job).await.map(drop)
-}
-
-async fn delete_and_wait(access: &Access, namespace: &str, name: &str) -> Result<(), Error> {
-    let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
-    let old = api.get_opt(name).await.with_api_context(|| format!("cannot get job {name}"))?;
-    delete(access, namespace, name).await?;
-    if let Some(uid) = old.and_then(|job| job.uid()) {
-        match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
-            Ok(gone) => drop(gone.with_context(|| format!("cannot see whether the job {name} is gone"))?),
-            Err(_) => return Err(Error::harness(format!("the job {name} is not gone after {GONE_WITHIN:?}"))),
-        }
-    }
-    Ok(())
 }
 
 /// The result of a finished Job.
@@ -201,19 +155,6 @@ pub fn is_suspended_by_author(cron_job: &Value) -> bool {
 mod tests {
     use super::*;
     use std::sync::Arc;
-
-    #[tokio::test]
-    async fn a_job_is_not_put_back_where_its_namespace_is_gone() {
-        let access = Access::fake(false, |_| {
-            let message = "namespaces \"ns\" not found";
-            let status = json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
-                "message": message, "reason": "NotFound", "code": 404});
-            (404, status.to_string())
-        });
-        let job = json!({"metadata": {"name": "j"}});
-        restore(&access, "ns", "j", job.clone()).await.unwrap();
-        assert!(create(&access, "ns", job).await.unwrap_err().message.contains("no namespace ns"));
-    }
 
     fn nightly() -> CronJob {
         serde_json::from_value(json!({

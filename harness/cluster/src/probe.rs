@@ -110,7 +110,7 @@ pub async fn add_container(
     container: &str,
     image: &str,
     seconds: u64,
-) -> Result<(), String> {
+) -> Result<(), Error> {
     add(access, ContainerRef { namespace, pod, container }, idle(container, image, seconds)).await
 }
 
@@ -126,7 +126,7 @@ pub async fn add_container_beside(
     image: &str,
     seconds: u64,
     security: Option<Value>,
-) -> Result<(), String> {
+) -> Result<(), Error> {
     let mut added = idle(place.container, image, seconds);
     if let Some(security) = security {
         added["securityContext"] = security;
@@ -141,11 +141,11 @@ fn idle(container: &str, image: &str, seconds: u64) -> Value {
     added
 }
 
-async fn add(access: &Access, place: ContainerRef<'_>, added: Value) -> Result<(), String> {
+async fn add(access: &Access, place: ContainerRef<'_>, added: Value) -> Result<(), Error> {
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), place.namespace);
     let patch = Patch::Strategic(json!({"spec": {"ephemeralContainers": [added]}}));
     let patched = pods.patch_ephemeral_containers(place.pod, &PatchParams::default(), &patch).await;
-    patched.map(drop).map_err(|error| error_message(&error))
+    patched.map(drop).map_err(|error| Error::harness(error_message(&error)))
 }
 
 /// Reads how the processes of a container are confined. `place` is the agent container that [`add_container_beside`]

@@ -15,11 +15,7 @@ use std::time::Duration;
 /// Waits for the condition within its limit, records the results with their samples, and returns whether it was met.
 pub async fn judge(ctx: &InspectionContext, question: Question<'_>, expected: StatusCheck) -> bool {
     let timeout = Duration::from_micros(expected.limit_us);
-    record(ctx, question.wait(expected, timeout).await)
-}
-
-/// Saves the samples of a wait, records its results, and returns whether its condition was met.
-pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
+    let sampled = question.wait(expected, timeout).await;
     let is_met = sampled.decide().state == State::Met;
     ctx.check_input(sampled);
     is_met

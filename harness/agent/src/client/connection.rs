@@ -5,12 +5,9 @@ use std::error::Error as StdError;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
 use anyhow::Chain;
 use embedded_transfer::trust::{self, Presented, Trust};
-use futures::FutureExt;
-use futures::future::BoxFuture;
 use gauntlet_manifests::certificate::ServerCertificate;
 use gauntlet_model::contract::objective::is_over_tls;
 use http::{Extensions, Uri};
@@ -26,7 +23,6 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_util::either::Either;
-use tonic::codegen::Service;
 use tonic::transport::{Channel, Endpoint};
 
 use super::config::ServiceConfig;
@@ -168,7 +164,13 @@ impl Tls {
         let origin = Endpoint::from_shared(format!("{scheme}://{}", authority(&service.url)))?.uri().clone();
         // The connector handles TLS itself, since tonic's TLS requires a CA.
         let endpoint = Endpoint::from_shared(format!("http://{}", address_of(&service.url, service.address)))?;
-        let connector = Connector { tls: self.clone(), service: service.clone() };
+        let tls = self.clone();
+        let service = service.clone();
+        let connector = tower::service_fn(move |_: Uri| {
+            let tls = tls.clone();
+            let service = service.clone();
+            async move { tls.connect(&service, HTTP2).await.map(TokioIo::new) }
+        });
         Ok(endpoint.origin(origin).connect_with_connector_lazy(connector))
     }
 }
@@ -179,28 +181,6 @@ pub fn accepting_any(version: &'static SupportedProtocolVersion) -> ClientConfig
     let algorithms = builder.crypto_provider().signature_verification_algorithms;
     let verifier = trust::verifier(Arc::new(Verifier { by_host: HashMap::new(), algorithms }));
     builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth()
-}
-
-/// Opens the connections of a gRPC [`Channel`].
-struct Connector {
-    tls: Tls,
-    service: ServiceConfig,
-}
-
-impl Service<Uri> for Connector {
-    type Response = TokioIo<Connection>;
-    type Error = io::Error;
-    type Future = BoxFuture<'static, io::Result<Self::Response>>;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, _: Uri) -> Self::Future {
-        let tls = self.tls.clone();
-        let service = self.service.clone();
-        async move { tls.connect(&service, HTTP2).await.map(TokioIo::new) }.boxed()
-    }
 }
 
 /// Checks a server's certificate against the [`ServerCertificate`] that is configured for its host. The issuer is not

@@ -5,12 +5,11 @@
 //! A client has *sessions*, each with a configuration ([`Config`]) and a history. `GAUNTLET_CLIENT_CONFIG` configures
 //! the unnamed session. Each operation is written to the history file before it is sent.
 //!
-//! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. The harness controls it over HTTP on port 7070
-//! ([`control`]), and selects it with `?session=NAME`. The requests are `POST /start` (opens the session if the body is
-//! a configuration, and responds once the system is reachable), `POST /stop`, `POST /verify` (reads the final state
-//! back), `POST /close`, `GET /status`, `GET /history` (JSON lines), `GET /peers` (for stores whose members elect a
-//! leader). `agent control COMMAND` sends the same requests from inside the pod. SIGTERM stops the client, prints a
-//! summary of each session and exits with 0.
+//! The harness controls a session over HTTP on port 7070 ([`control`]), and selects it with `?session=NAME`. The
+//! requests are `POST /start` (opens the session if the body is a configuration, and responds once the system is
+//! reachable), `POST /stop`, `POST /verify` (reads the final state back), `POST /close`, `GET /status`, `GET /history`
+//! (JSON lines), `GET /peers` (for stores whose members elect a leader). `agent control COMMAND` sends the same
+//! requests from inside the pod. SIGTERM stops the client, prints a summary of each session and exits with 0.
 
 mod api;
 pub(crate) mod changed_keys;

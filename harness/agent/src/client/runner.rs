@@ -12,32 +12,17 @@ use super::config::Config;
 use super::recorder::Recorder;
 use super::{Client, Workers, lookups};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
-#[strum(serialize_all = "lowercase")]
-pub enum Phase {
-    Idle,
-    Starting,
-    Running,
-    Stopped,
-    Verifying,
-    Verified,
-}
-
-/// One client and its phase.
+/// One client and its workers.
 pub struct Runner {
     pub client: Arc<dyn Client>,
     pub recorder: Arc<Recorder>,
     start_timeout: Duration,
     /// The DNS names to look up while operations fail.
     names: Vec<String>,
-    state: Mutex<State>,
+    /// The last error of the client itself, such as a crashed worker.
+    error: Mutex<Option<String>>,
     /// Held while workers are started, stopped or waited for.
     workers: tokio::sync::Mutex<Option<(CancellationToken, Workers)>>,
-}
-
-struct State {
-    phase: Phase,
-    error: Option<String>,
 }
 
 impl Runner {
@@ -47,7 +32,7 @@ impl Runner {
             recorder,
             start_timeout: config.start_timeout(),
             names: config.names.clone(),
-            state: Mutex::new(State { phase: Phase::Idle, error: None }),
+            error: Mutex::default(),
             workers: tokio::sync::Mutex::new(None),
         }
     }
@@ -61,7 +46,6 @@ impl Runner {
         if workers.is_some() {
             return Ok(());
         }
-        self.enter(Phase::Starting, None);
         let running = CancellationToken::new();
         let recorder = self.recorder.clone();
         let started = self.client.clone().start(recorder, running.clone(), self.start_timeout).await;
@@ -69,11 +53,11 @@ impl Runner {
             Ok(mut started) => {
                 started.spawn(lookups::watch(self.names.clone(), self.recorder.clone(), running.clone()));
                 *workers = Some((running, started));
-                self.enter(Phase::Running, None);
+                *self.error.lock() = None;
                 Ok(())
             }
             Err(error) => {
-                self.enter(Phase::Idle, Some(format!("{error:#}")));
+                *self.error.lock() = Some(format!("{error:#}"));
                 Err(error)
             }
         }
@@ -92,7 +76,7 @@ impl Runner {
                 Err(error) => worker_error = Some(format!("a worker crashed: {error}")),
             }
         }
-        self.enter(Phase::Stopped, worker_error);
+        *self.error.lock() = worker_error;
     }
 
     /// Stops, then reads the final state back into the history.
@@ -102,36 +86,21 @@ impl Runner {
     pub async fn verify(&self) -> Result<()> {
         self.stop().await;
         let _guard = self.workers.lock().await;
-        self.enter(Phase::Verifying, self.error());
-        match self.client.verify(&self.recorder).await {
-            Ok(()) => self.enter(Phase::Verified, self.error()),
-            Err(error) => {
-                self.enter(Phase::Stopped, Some(format!("{error:#}")));
-                return Err(error);
-            }
+        if let Err(error) = self.client.verify(&self.recorder).await {
+            *self.error.lock() = Some(format!("{error:#}"));
+            return Err(error);
         }
-        if let Some(error) = self.error() {
+        if let Some(error) = &*self.error.lock() {
             bail!("the final state was read, but the history is incomplete: {error}");
         }
         Ok(())
     }
 
-    /// Returns the phase, the counts of operations, and the last error of the client itself, such as a crashed worker.
+    /// Returns the counts of operations, and the last error of the client itself.
     pub fn status(&self) -> Value {
         let mut status = self.recorder.status();
-        let state = self.state.lock();
-        status["phase"] = json!(state.phase.to_string());
-        status["error"] = json!(state.error);
+        status["error"] = json!(*self.error.lock());
         status["defect"] = json!(self.client.defect());
         status
-    }
-
-    fn error(&self) -> Option<String> {
-        self.state.lock().error.clone()
-    }
-
-    fn enter(&self, phase: Phase, error: Option<String>) {
-        tracing::info!("the client is {phase}");
-        *self.state.lock() = State { phase, error };
     }
 }

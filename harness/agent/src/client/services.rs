@@ -225,7 +225,10 @@ impl ServicesClient {
         match service.url.split_once("://").map_or("", |(scheme, _)| scheme) {
             "grpc" | "grpcs" if reuses_connection => self.check_kept(service).await,
             "grpc" | "grpcs" => self.check(service, None).await,
-            "tcp" => self.connect(&address_of(&service.url, service.address)).await,
+            "tcp" => {
+                let address = address_of(&service.url, service.address);
+                self.with_timeout(TcpStream::connect(&address).map_ok(|_| Reply::Connect).err_into()).await
+            }
             "dns" => {
                 let address = address_of(&service.url, service.address);
                 self.with_timeout(dns_query::send(&address).map_ok(|()| Reply::DnsQuery)).await
@@ -251,14 +254,6 @@ impl ServicesClient {
 
     fn timed_out(&self) -> Completion {
         Completion::unknown(format!("no answer within {} ms", self.timeout.as_millis()))
-    }
-
-    async fn connect(&self, address: &str) -> Completion {
-        match timeout(self.timeout, TcpStream::connect(address)).await {
-            Ok(Ok(_)) => Completion::ok(Reply::Connect),
-            Ok(Err(error)) => unserved(&error, error.to_string()),
-            Err(_) => self.timed_out(),
-        }
     }
 
     /// Like [`Self::check`], but reuses the connection of the previous call if that call succeeded. After a failure it
@@ -673,10 +668,11 @@ mod tests {
                 assert_eq!(client.get(&bad, keeps).await.error.as_deref(), Some("status 503 `cannot verify {token}`"));
             }
         }
-        assert!(client.connect(&address.to_string()).await.error.is_none());
+        let tcp = ServiceConfig { url: format!("tcp://{address}"), ..ServiceConfig::default() };
+        assert!(client.request(&tcp, false).await.error.is_none());
         server.abort();
         let _ = server.await;
-        assert!(client.connect(&address.to_string()).await.error.is_some_and(|error| error.contains("refused")));
+        assert!(client.request(&tcp, false).await.error.is_some_and(|error| error.contains("refused")));
     }
 
     #[tokio::test]

@@ -1,6 +1,6 @@
 //! What a check answers when it is asked: its judgements, or what it still waits for.
 
-use crate::{AnyInput, CheckInput};
+use crate::{AnyInput, CheckInput, HistoryOf};
 use gauntlet_findings::Finding;
 use gauntlet_recording::CheckResult;
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ pub enum Judgement {
     /// A result for which there was nothing to compute, such as a skip.
     Result(Box<CheckResult>),
     Remark(Finding),
-    /// A check that only warns has looked, and has no warning.
+    /// A check that has a result only if it objects has looked, and has no objection.
     NothingFound,
     /// The experiment has nothing to test in this deployment.
     Inapplicable(Finding),
@@ -65,6 +65,10 @@ impl Answer {
         self.judgements.push(Judgement::Result(Box::new(result)));
     }
 
+    pub fn nothing_found(&mut self) {
+        self.judgements.push(Judgement::NothingFound);
+    }
+
     pub fn remark(&mut self, remark: impl Into<Finding>) {
         self.judgements.push(Judgement::Remark(remark.into()));
     }
@@ -72,6 +76,14 @@ impl Answer {
     pub fn inapplicable(&mut self, why: impl Into<Finding>) {
         self.judgements.push(Judgement::Inapplicable(why.into()));
         self.ends_experiment = true;
+    }
+
+    /// Whether the answer says anything about the deployment. An input without a result does not.
+    pub fn has_judged(&self, histories: HistoryOf<'_, '_>) -> bool {
+        self.judgements.iter().any(|judgement| match judgement {
+            Judgement::Input(input, _) => !input.checked(histories).results.is_empty(),
+            _ => true,
+        })
     }
 
     /// Ends the experiment unless the condition holds.

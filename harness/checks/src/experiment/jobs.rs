@@ -43,6 +43,9 @@ pub fn jobs_done(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         let input = JobsDone::new(check, pipeline, INTERRUPTED_JOBS_PERCENT);
         let is_refused =
             input.check(histories(&input.client)).is_some_and(|result| result.finding.is::<RequestFailed>());
+        if histories(&input.client).is_some() {
+            answer.nothing_found();
+        }
         answer.excusable(input, if is_refused { Excuse::Starved } else { Excuse::None });
     }
     Ok(())

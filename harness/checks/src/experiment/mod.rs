@@ -17,8 +17,10 @@ pub mod quorums;
 mod reader;
 pub mod recording;
 pub mod releases;
+pub mod scaling;
 pub mod store;
 pub mod terms;
+mod thresholds;
 mod wanted;
 pub mod zones;
 
@@ -158,11 +160,11 @@ named_checks! {
         .with_terms(releases::serves_during_renewal);
 
     /// Each autoscaler adds pods up to its maximum at the promised rate, and all of them become ready.
-    ScalesOut => [releases::scaling].after(wanted::HIGH_LOAD).requires(&[OnlySettling]);
+    ScalesOut => [scaling::scales_out].after(wanted::HIGH_LOAD).requires(&[OnlySettling]);
     /// Once the load ends, each autoscaler removes pods down to its minimum, and not too soon.
-    ScalesIn => [releases::scaling].after(wanted::MODERATE_LOAD).requires(&[OnlySettling]);
+    ScalesIn => [scaling::scales_in].after(wanted::MODERATE_LOAD).requires(&[OnlySettling]);
     /// Each autoscaler adds no pod below its promised targets, and adds pods above each.
-    Thresholds => [releases::scaling].after(wanted::LOW_LOAD).requires(&[OnlySettling]);
+    Thresholds => [thresholds::thresholds].after(wanted::LOW_LOAD).requires(&[OnlySettling]);
 }
 
 /// The name in a file, such as `served-again`.

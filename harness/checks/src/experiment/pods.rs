@@ -61,7 +61,7 @@ pub fn unstarted<'a>(reader: &Reader<'a>, fault: &InjectedFault, state: &Cluster
     hit(reader, fault).filter(|workload| waits(workload, state)).map(|workload| workload.name.as_str()).collect()
 }
 
-fn new_pods<'a>(old: &'a WorkloadState, state: &'a ClusterState) -> impl Iterator<Item = &'a PodState> {
+pub(super) fn new_pods<'a>(old: &'a WorkloadState, state: &'a ClusterState) -> impl Iterator<Item = &'a PodState> {
     state.pods(&old.namespace, &old.name).iter().filter(|pod| old.pods.iter().all(|old| old.uid != pod.uid))
 }
 

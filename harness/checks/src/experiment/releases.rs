@@ -1,7 +1,8 @@
-//! The checks of releases, of renewed certificates and of autoscalers: what a change has brought about.
+//! The checks of releases and of renewed certificates: what a change has brought about.
 
-use super::answer::{Answer, Excuse, Judgement, Undecided};
+use super::answer::{Answer, Excuse, Undecided};
 use super::facts::Facts;
+use super::pods::new_pods;
 use super::reader::Reader;
 use super::recording::{Login, ReleaseChanges};
 use super::terms::{SHORTEST_LIMIT, StatedLimits, Terms};
@@ -101,7 +102,10 @@ pub fn needs_no_spare_node(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
         let check = reader.check_for(NEEDS_NO_SPARE_NODE, RESTARTS.id).about(Subject::workload(workload));
         answer.result(check.warning(finding.clone()));
     }
-    answer.judgements.push(Judgement::NothingFound);
+    let end = reader.recording.state_at(reader.recovery()?.at_us);
+    if reader.before().workloads.iter().any(|old| old.is_serving && new_pods(old, end).next().is_some()) {
+        answer.nothing_found();
+    }
     Ok(())
 }
 
@@ -139,11 +143,5 @@ pub fn every_renewal_tried(reader: &Reader<'_>, _: &mut Answer) -> Judged {
     if reader.recovery()?.has_recovered && has_more && !reader.interval.is_last_attempt {
         return Err(Undecided::Attempt);
     }
-    Ok(())
-}
-
-/// Judges what the autoscalers were seen to do until their load had settled.
-pub fn scaling(reader: &Reader<'_>, answer: &mut Answer) -> Judged {
-    answer.judgements.extend(reader.interval.observed.scaling.judgements.iter().cloned());
     Ok(())
 }

@@ -2,6 +2,7 @@
 //! names and sizes of tables, streams and so on), and Gauntlet's test data by its content.
 
 use gauntlet_checks::input::{Dataset, Read};
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::not_yet;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::{Finding, Outcome, findings};
@@ -36,7 +37,7 @@ pub struct Restored<'a> {
     /// The check from which the comparison's results take their promise, subject and situation.
     pub check: Check,
     /// The application's data in the restore, or why it could not be listed.
-    pub inventory: Result<Inventory, String>,
+    pub inventory: Result<Inventory, Unanswered>,
     /// Whether the store has another backup, which may hold what this one lacks.
     pub other_backup: OtherBackup,
     /// `false` if a check has found that the test data was not restored correctly.
@@ -48,7 +49,7 @@ pub struct Restored<'a> {
 /// even if the check could not be made.
 pub async fn is_complete(
     ctx: &ScenarioContext,
-    source: Result<Vec<Inventory>, String>,
+    source: Result<Vec<Inventory>, Unanswered>,
     restored: &Restored<'_>,
 ) -> bool {
     let store = restored.store;
@@ -64,11 +65,11 @@ pub async fn is_complete(
             later: vec![],
         }),
         (Err(why), _) => {
-            ctx.record(check.skipped(InventoryNotRead { why }));
+            ctx.record(check.skipped(InventoryNotRead { why: why.to_string() }));
             return true;
         }
         (_, Err(why)) => {
-            ctx.record(check.inconclusive(InventoryNotRead { why }));
+            ctx.record(check.inconclusive(InventoryNotRead { why: why.to_string() }));
             return true;
         }
     };

@@ -3,7 +3,7 @@
 //! rounds: the first deletes the data with the store's own commands, and the second destroys the store's volumes.
 
 use super::comparison::{DATA_RESTORED, Restored, is_restored};
-use super::incomplete::{attempt, incomplete, named_like_backups};
+use super::incomplete::{attempt, named_like_backups};
 use super::procedure::{Backups, Round};
 use super::records;
 use super::section::Backup;
@@ -14,6 +14,7 @@ use crate::clients::checks::{self, SERVED_AFTER_FAULT};
 use crate::clients::{Client, ClientsStalled, Fleet, Load};
 use async_trait::async_trait;
 use gauntlet_checks::backup_survival::Listing;
+use gauntlet_checks::incomplete_backups::{IncompleteBackup, JobEnd, LeftFiles};
 use gauntlet_checks::input::Read;
 use gauntlet_checks::step::StepResult;
 use gauntlet_cluster::jobs::Ended;
@@ -21,9 +22,11 @@ use gauntlet_cluster::volumes;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::procedures::volumes::LoseVolumes;
 use gauntlet_faults::procedures::wipe::Wipe;
+use gauntlet_findings::duration::micros;
 use gauntlet_findings::{Error, Finding, findings};
 use gauntlet_model::Situation;
 use gauntlet_model::contract::store::Store;
+use gauntlet_recording::CheckResult;
 use gauntlet_recording::dataset::Snapshot;
 use gauntlet_recording::dataset::comparison::DatasetCompared;
 use gauntlet_recording::inventory::backed_up::OtherBackup;
@@ -166,11 +169,14 @@ impl<'a> Backups<'a> for Documented<'a> {
 
     async fn take_without_servers(&self, _: &Store, check: &Check) -> Result<bool, Error> {
         let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug)).await?;
-        let left = named_like_backups(&self.target.patterns(), &entries);
-        let result = incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
-        let has_failed_safely = !result.is_failed();
-        self.ctx.record(result);
-        Ok(has_failed_safely)
+        let end = match ended {
+            Some(ended) if ended.succeeded => JobEnd::Succeeded,
+            Some(ended) => JobEnd::Failed { message: ended.why },
+            None => JobEnd::Running { after_us: micros(self.target.backup.within.0) },
+        };
+        let names = named_like_backups(&self.target.patterns(), &entries).into_iter().collect();
+        let input = IncompleteBackup { check: check.clone(), end, files: LeftFiles::Listed { names } };
+        Ok(!self.ctx.check_input(input).results.iter().any(CheckResult::is_failed))
     }
 
     /// Lists the files of the last backup, and identifies each only by its path and size. The restore that follows
@@ -206,7 +212,7 @@ impl<'a> Backups<'a> for Documented<'a> {
             check: self.after_loss(DATA_RESTORED),
             // Read the inventory without samples of rows, because the running application is already changing the
             // restored rows.
-            inventory: inventory::read(ctx, target.store, READ_WITHIN).await.map_err(|why| why.to_string()),
+            inventory: inventory::read(ctx, target.store, READ_WITHIN).await,
             other_backup: if has_other { OtherBackup::Documented } else { OtherBackup::None },
             has_test_data,
         }]))

@@ -113,7 +113,10 @@ fn load_client(client: Client<'_>, fleet_stream: &str) -> LoadClient {
 /// count as ready before they listen.
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.get(SERVICES) else { return false };
-    let first_request = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
+    let first_request = |endpoint: &Endpoint| {
+        let group = Some(OperationGroup::Service(endpoint.name.clone()));
+        history.attempts.iter().find(|attempt| attempt.group == group)
+    };
     // A request that was sent before the program listened may also succeed after a long delay, instead of failing.
     let is_late =
         |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
@@ -197,10 +200,4 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
     let is_answered = input.is_answered(histories.get(SERVICES));
     histories.check(ctx, input);
     is_answered
-}
-
-/// Returns a predicate that selects the requests to an endpoint.
-pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
-    let group = OperationGroup::Service(endpoint.name.clone());
-    move |attempt| attempt.group.as_ref() == Some(&group)
 }

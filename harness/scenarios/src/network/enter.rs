@@ -45,7 +45,7 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
                 container,
                 role: Role::Both,
             }),
-            Err(why) => Err(Refused { workload, pod, why }),
+            Err(error) => Err(Refused { workload, pod, why: error.message }),
         }
     });
     let mut sources = Vec::new();

@@ -22,7 +22,7 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Service};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -102,7 +102,7 @@ impl Members {
             let who = ProbeIdentity::Jobs(name.clone());
             match template(ctx, workload).await {
                 Ok(template) => wanted.push(StubPod::new(who, name, namespace, &template, &self.names)),
-                Err(why) => self.missing.push((who, why)),
+                Err(why) => self.missing.push((who, why.message)),
             }
         }
         for refused in one_of_each(refused) {
@@ -218,22 +218,22 @@ fn deletion_error<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<Stri
 }
 
 /// The pod template of a Job or CronJob.
-async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Value, String> {
+async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Value, Error> {
     let namespace = &workload.namespace.value;
     let name = &workload.name.value;
     let client = ctx.access().client.clone();
     let (found, path) = match workload.kind {
         WorkloadKind::CronJob => {
             let api: Api<CronJob> = Api::namespaced(client, namespace);
-            (api.get(name).await.map(serde_json::to_value), Place::CronJob.path())
+            (api.get(name).await.map(|found| json!(found)), Place::CronJob.path())
         }
         _ => {
             let api: Api<Job> = Api::namespaced(client, namespace);
-            (api.get(name).await.map(serde_json::to_value), Place::Controller.path())
+            (api.get(name).await.map(|found| json!(found)), Place::Controller.path())
         }
     };
-    let object = found.map_err(|error| error_message(&error))?.map_err(|error| error.to_string())?;
-    object.pointer(path).cloned().ok_or_else(|| format!("{name} has no pod template"))
+    let object = found.map_err(|error| Error::harness(error_message(&error)))?;
+    object.pointer(path).cloned().ok_or_else(|| Error::harness(format!("{name} has no pod template")))
 }
 
 /// The member for a probe source whose container is running.

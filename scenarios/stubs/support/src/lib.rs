@@ -3,7 +3,6 @@
 //!
 //! - [`serve`]: runs a stub that adds routes to the general listener
 //! - [`queue_metrics`]: the length of a job queue, for Prometheus
-//! - [`https_client`]: an HTTP client that trusts the machine's certificate authorities
 //! - [`redis_link`]: a connection to Redis that reconnects and follows redirects, as that of an application does
 
 pub mod redis_link;
@@ -15,8 +14,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::routing::get;
 use gauntlet_agent::jobs::Jobs;
-use gauntlet_agent::{http_client, lifecycle, listener};
-use reqwest::{Client, ClientBuilder};
+use gauntlet_agent::{lifecycle, listener};
 use tokio_util::sync::CancellationToken;
 
 /// Runs a stub until TERM. It serves the routes that `start` returns, and answers any other request as the general
@@ -43,13 +41,4 @@ pub fn queue_metrics(gauge: &'static str, jobs: Jobs) -> Router {
 async fn pending(jobs: &Jobs) -> Option<u64> {
     let count = format!("SELECT count(*) FROM {} WHERE status = 'PENDING'", jobs.tables.jobs);
     jobs.query(&count).await.ok()?.first()?.get(0)?.parse().ok()
-}
-
-/// Builds a client that trusts the machine's certificate authorities. If the machine has none, the client supports only
-/// plain HTTP.
-///
-/// # Errors
-/// The client configuration is invalid.
-pub fn https_client(configure: impl Fn(ClientBuilder) -> ClientBuilder) -> Result<Client> {
-    configure(Client::builder()).build().or_else(|_| http_client::plain(&configure))
 }

@@ -1,16 +1,19 @@
 //! What an experiment has recorded so far. Faults, actions and samplers write it, and checks only read it. Times are in
 //! microseconds since 1970.
 //!
+//! - `autoscalers`: what autoscalers do under a load
 //! - `cluster`: the states of pods and nodes
 //! - `faults`: what each fault has hit, and when
 //! - `logs`: what containers have logged
 //! - `observed`: what samplers and actions have found in one interval
 
+mod autoscalers;
 mod cluster;
 mod faults;
 mod logs;
 mod observed;
 
+pub use autoscalers::{AutoscalerStatus, Course, Level, LoadedAutoscaler};
 pub use cluster::{ClusterState, PodState, WorkloadState};
 pub use faults::{Call, Effect, InjectedFault};
 pub use logs::Log;

@@ -1,7 +1,7 @@
 //! What samplers and actions have found in one interval. A field is `None` until its sampler has finished.
 
+use super::{Effect, LoadedAutoscaler};
 use crate::callers::Exits;
-use crate::experiment::answer::Answer;
 use crate::input::Read;
 use crate::releases::{ChangedTemplate, KeptWorkload};
 use crate::shutdowns::Termination;
@@ -36,8 +36,8 @@ pub struct Observed {
     pub servers: Option<Vec<Server>>,
     /// For each workload that has completed a rollout only with the spare node, the finding that says so.
     pub on_spare_node: Option<Vec<(String, Finding)>>,
-    /// What the autoscalers have done under a load.
-    pub scaling: Answer,
+    /// The autoscalers whose load has settled, each with the effect of that load.
+    pub autoscalers: Vec<(Effect, LoadedAutoscaler)>,
 }
 
 /// The containers of a workload before the faults and after the recovery.

@@ -89,12 +89,7 @@ async fn run_round<'a>(ctx: &'a ScenarioContext, backups: &mut dyn Backups<'a>, 
     let mut is_complete = true;
     for (store, store_inventories) in stores.iter().zip(inventories) {
         let Some(restored) = restores.iter().find(|restored| restored.store.name == store.name) else { continue };
-        is_complete &= comparison::is_complete(
-            ctx,
-            store_inventories.into_iter().map(|read| read.map_err(|why| why.to_string())).collect(),
-            restored,
-        )
-        .await;
+        is_complete &= comparison::is_complete(ctx, store_inventories.into_iter().collect(), restored).await;
         is_complete &= restored.has_test_data;
     }
     Ok(is_complete && backups.conclude().await?)

@@ -3,19 +3,19 @@
 
 use super::data::promise_to_recover;
 use super::servers;
-use crate::clients::checks::{SHORTEST_LIMIT, is_request_to};
+use crate::clients::checks::SHORTEST_LIMIT;
 use crate::clients::client::SERVICES;
 use crate::clients::period::{BETWEEN_FAULTS, Period, StatedLimits};
 use crate::clients::{Client, Fleet, Histories, allowance};
-use gauntlet_checks::answers::why_late;
+use gauntlet_checks::answers::LateRequests;
 use gauntlet_checks::judge::{Demand, Limit, Tolerable, UNAVAILABILITY};
 use gauntlet_checks::kinds::ALWAYS_A_POD;
 use gauntlet_checks::serving::AlwaysAPod;
 use gauntlet_engine::InspectionContext;
+use gauntlet_findings::built_in_check;
 use gauntlet_findings::duration::micros;
-use gauntlet_findings::{Finding, built_in_check};
 use gauntlet_histories::checkers::TimeWindow;
-use gauntlet_histories::history::{Attempt, OperationGroup};
+use gauntlet_histories::history::OperationGroup;
 use gauntlet_manifests::endpoint::Endpoint;
 use gauntlet_model::Situation;
 use gauntlet_recording::Subject;
@@ -184,8 +184,15 @@ impl Part<'_> {
         // example by delaying its traffic, makes requests late too, so that conclusion is not drawn during such a
         // fault.
         let is_impaired = self.impacts().contains(&Impact::Impaired);
-        if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
-            ctx.record(demand.check.inconclusive(slowness));
+        let late = LateRequests {
+            check: demand.check.clone(),
+            client: SERVICES.to_owned(),
+            endpoint: endpoint.name.clone(),
+            window: self.window,
+            requests_per_second: endpoint.requests_per_second,
+        };
+        if !is_impaired && late.check(histories.get(SERVICES)).is_some() {
+            histories.check(ctx, late);
             return None;
         }
         let objective = ctx.overlay_contract().serving(endpoint);
@@ -241,14 +248,4 @@ impl Part<'_> {
             demand.unavailable_us = Limit { at_most: micros(limit), tolerable };
         }
     }
-}
-
-/// An inconclusive finding if a busy machine explains the failed requests in `window`.
-fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
-    let is_to_endpoint = is_request_to(endpoint);
-    let is_request_in_window = |attempt: &&Attempt| {
-        is_to_endpoint(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us)
-    };
-    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(is_request_in_window).collect();
-    why_late(attempts, endpoint.requests_per_second)
 }

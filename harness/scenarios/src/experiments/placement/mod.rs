@@ -11,16 +11,12 @@ use k8s_openapi::api::core::v1::Pod;
 use pods::{bound_pods, is_behind, node_of};
 use std::sync::Arc;
 
-/// The group of nodes whose loss is most disruptive, or `None` if no group has a pod of the deployment. Groups are
-/// ranked by how many of the following they take down, in this order: pods that would not come back, whole Services
-/// with several replicas, whole workloads with several replicas, volumes that are promised to be bound to their node,
-/// whole stores, and pods of the deployment. On a tie, the first group wins.
-pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
-    Placement::current(ctx).most_disruptive_group(groups, |_| false)
-}
-
-/// Like [`most_disruptive`], but prefers a group whose loss would leave a store unable to fail over.
-pub fn most_disruptive_with<'a>(
+/// The group of nodes whose loss is most disruptive, or `None` if no group has a pod of the deployment. A group is
+/// preferred if its loss would leave one of the `stores` unable to fail over. Groups are ranked by how many of the
+/// following they take down, in this order: pods that would not come back, whole Services with several replicas, whole
+/// workloads with several replicas, volumes that are promised to be bound to their node, whole stores, and pods of the
+/// deployment. On a tie, the first group wins.
+pub fn most_disruptive<'a>(
     ctx: &ScenarioContext,
     groups: &'a [Vec<String>],
     stores: &[Layout],

@@ -79,6 +79,8 @@ impl Recorder<'_> {
 
     /// Asks each open part of the interval's checks once. Returns the answers of those that are decided now.
     fn ask(&self, interval: usize, histories: Option<&ClientHistories>) -> (Answer, Vec<Undecided>) {
+        let of_samplers = self.histories.lock();
+        let known = histories.unwrap_or(&of_samplers);
         let mut all = Answer::default();
         let mut undecided = Vec::new();
         self.questions.lock().retain_mut(|question| {
@@ -93,7 +95,8 @@ impl Recorder<'_> {
                     undecided.push(why);
                     return true;
                 }
-                question.has_judged |= !answer.judgements.is_empty();
+                let history_of = |client: &str| known.get(client).map(|(_, history)| history);
+                question.has_judged = question.has_judged || answer.has_judged(&history_of);
                 all.judgements.append(&mut answer.judgements);
                 all.ends_experiment |= answer.ends_experiment;
                 false

@@ -16,12 +16,10 @@ use gauntlet_checks::experiment::recording::{Interval, Observed, Recording, Reco
 use gauntlet_checks::experiment::terms::Terms;
 use gauntlet_checks::experiment::{Reader, quorums};
 use gauntlet_cluster::clock::now_us;
-use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_engine::histories::ClientHistories;
 use gauntlet_model::Situation;
 use parking_lot::Mutex;
-use std::time::Duration;
 
 pub struct Recorder<'a> {
     ctx: &'a ScenarioContext,
@@ -106,18 +104,6 @@ impl<'a> Recorder<'a> {
         let recording = self.recording.lock();
         let interval = &recording.intervals[interval];
         look(&Reader { facts: &self.facts, recording: &recording, interval, histories, now_us: now_us() })
-    }
-
-    /// Each desired number of the workload's pods since `from_us`, with the time after which it was first seen.
-    pub fn replicas_since(&self, workload: &WorkloadRef, from_us: u64) -> Vec<(Duration, u32)> {
-        let recording = self.recording.lock();
-        let wanted = recording.states_since(from_us).iter().filter_map(|state| {
-            let wanted = state.workload(&workload.namespace, &workload.name)?.wanted?;
-            Some((Duration::from_micros(state.at_us.saturating_sub(from_us)), u32::try_from(wanted).ok()?))
-        });
-        let mut steps: Vec<(Duration, u32)> = wanted.collect();
-        steps.dedup_by_key(|(_, wanted)| *wanted);
-        steps
     }
 
     /// Describes a quorum that an eviction has broken, if there is one.

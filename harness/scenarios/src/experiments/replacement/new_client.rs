@@ -4,6 +4,7 @@
 use crate::clients::{Fleet, SERVED_WITHIN};
 use gauntlet_checks::experiment::releases::DATA_KEPT;
 use gauntlet_checks::input::Model;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::words::list;
 use gauntlet_findings::{Error, built_in_check, findings};
@@ -31,12 +32,12 @@ pub fn has_own_dataset(store: &Store) -> bool {
 }
 
 /// Starts a client, and waits until the store serves it. The inner error is the client's last message.
-pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Result<TestDataset<'a>, String>, Error> {
+pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<Result<TestDataset<'a>, NotYet>, Error> {
     let client = TestDataset::open(ctx, store).await?;
     let look =
         async || if has_own_dataset(store) { Ok(client.dump().await.map(drop)?) } else { client.takes_data().await };
     let served = ctx.poll_until(&format!("{} to serve a new client", store.name.value), SERVES_WITHIN, look).await;
-    Ok(served.map(|()| client).map_err(|late| late.last_seen.to_string()))
+    Ok(served.map(|()| client).map_err(|late| NotYet(late.last_seen.to_string())))
 }
 
 /// Removes each running client that its store no longer serves, provided that the store serves a new client. Running

@@ -40,7 +40,7 @@ pub async fn check(ctx: &ResultContext) -> Result<(), Error> {
 }
 
 /// The `resources` that the container would get, or why the pod would be refused.
-async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, String>, Error> {
+async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, DryRunRefused>, Error> {
     let container = agent_pod::container(NAME, ctx.cluster().agent_image());
     let pod = json!({
         "metadata": {"name": NAME, "labels": {AGENT_LABEL: "limits"}},
@@ -53,7 +53,7 @@ async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, S
     let pod: Pod = serde_json::from_value(pod).with_context(|| "cannot build a pod without resources")?;
     let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), namespace);
     let pod = match api.create(&PostParams { dry_run: true, ..PostParams::default() }, &pod).await {
-        Err(error @ kube::Error::Api(_)) => return Ok(Err(error_message(&error))),
+        Err(error @ kube::Error::Api(_)) => return Ok(Err(DryRunRefused { message: error_message(&error) })),
         created => created.with_context(|| format!("cannot check the default limits of the namespace {namespace}"))?,
     };
     // A webhook may have added sidecars.
@@ -61,13 +61,13 @@ async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, S
     Ok(Ok(json!(container.and_then(|container| container.resources))))
 }
 
-fn judge(check: &Check, promised: &Value, admitted: Result<Value, String>) -> CheckResult {
+fn judge(check: &Check, promised: &Value, admitted: Result<Value, DryRunRefused>) -> CheckResult {
     match admitted {
         Ok(resources) => admitted_resources(check, promised, &resources),
-        Err(message) if LIMIT_RANGER_PHRASES.iter().any(|part| message.contains(part)) => {
+        Err(DryRunRefused { message }) if LIMIT_RANGER_PHRASES.iter().any(|part| message.contains(part)) => {
             check.failed(Finding::quote(message))
         }
-        Err(message) => check.skipped(DryRunRefused { message }),
+        Err(refused) => check.skipped(refused),
     }
 }
 
@@ -92,7 +92,8 @@ mod tests {
             (Err("exceeded quota: compute, requested: pods=1"), Skipped),
         ] {
             let check = Check::new("deployment.ready", LIMITS_APPLIED, "limits");
-            let result = judge(&check, &promised, admitted.clone().map_err(str::to_owned));
+            let result =
+                judge(&check, &promised, admitted.clone().map_err(|message| DryRunRefused { message: message.into() }));
             assert_eq!(result.outcome, expected, "{admitted:?}");
         }
     }

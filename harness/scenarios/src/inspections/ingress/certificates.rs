@@ -15,6 +15,7 @@ use rustls::{CertificateError, Error, InconsistentKeys, RootCertStore};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 findings! {
     pub CertificateInSecret { secret: String, problem: CertificateProblem } = "certificate-in-secret"
@@ -114,8 +115,8 @@ pub fn problem(
         Ok(certificate) => certificate,
         Err(error) => return Some(CertificateProblem::UnreadableCertificate { message: error.to_string() }),
     };
-    if let Err(message) = covers(&certificate, host) {
-        return Some(CertificateProblem::OtherHost { message });
+    if let Err(problem) = covers(&certificate, host) {
+        return Some(problem);
     }
     out_of_date(&certificate, now).or_else(|| key_problem(certificate, key))
 }
@@ -125,7 +126,7 @@ pub fn problem(
 ///
 /// # Errors
 /// The key is of a kind that Gauntlet's client does not support.
-pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<String>, String> {
+pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<String>, Error> {
     let Some(certificate) = first_in(certificate) else { return Ok(None) };
     let parsed =
         (CertificateDer::from_pem_slice(certificate.as_bytes()), PrivateKeyDer::from_pem_slice(key.as_bytes()));
@@ -136,7 +137,7 @@ pub fn key_pair(certificate: &str, key: &str, host: &str) -> Result<Option<Strin
     match CertifiedKey::from_der(vec![public], private, &ring::default_provider()) {
         Ok(_) => Ok(Some(format!("{certificate}{key}"))),
         Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => Ok(None),
-        Err(error) => Err(error.to_string()),
+        Err(error) => Err(error),
     }
 }
 
@@ -147,7 +148,7 @@ pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> 
     if CertificateDer::from_pem_slice(default.as_bytes()).is_ok_and(|default| default == presented) {
         return Some(Finding::from(DefaultCertificate));
     }
-    let other_host = covers(&presented, host).err().map(|message| CertificateProblem::OtherHost { message });
+    let other_host = covers(&presented, host).err();
     other_host.or_else(|| out_of_date(&presented, now)).map(|problem| Finding::from(ServedCertificate { problem }))
 }
 
@@ -155,11 +156,12 @@ pub fn rejection(presented: &[u8], default: &str, host: &str, now: UnixTime) -> 
 ///
 /// # Errors
 /// The certificate cannot be parsed, or is not valid for the host.
-fn covers(certificate: &CertificateDer<'_>, host: &str) -> Result<(), String> {
-    let certificate = ParsedCertificate::try_from(certificate).map_err(|error| error.to_string())?;
+fn covers(certificate: &CertificateDer<'_>, host: &str) -> Result<(), CertificateProblem> {
+    let other_host = |error: &dyn Display| CertificateProblem::OtherHost { message: error.to_string() };
+    let certificate = ParsedCertificate::try_from(certificate).map_err(|error| other_host(&error))?;
     let host = host.replacen("*.", "any.", 1);
-    let name = ServerName::try_from(host.as_str()).map_err(|error| error.to_string())?;
-    verify_server_name(&certificate, &name).map_err(|error| error.to_string())
+    let name = ServerName::try_from(host.as_str()).map_err(|error| other_host(&error))?;
+    verify_server_name(&certificate, &name).map_err(|error| other_host(&error))
 }
 
 fn out_of_date(certificate: &CertificateDer<'_>, now: UnixTime) -> Option<CertificateProblem> {

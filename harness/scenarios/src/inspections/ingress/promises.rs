@@ -182,10 +182,14 @@ impl Promises<'_> {
         let check = self.check(TLS_VERSIONS, &["ssl-protocols"]);
         let host = "default.invalid";
         let configured = tls_versions::configured(self.ctx.deployed_objects());
-        let tried = self.proxy.handshakes(host).await.map_err(|why| why.to_string());
-        Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
+        let untested = |message| check.inconclusive(RequestFailed { url: format!("https://{host}"), message });
+        let found = match self.proxy.handshakes(host).await {
+            Ok(found) => found,
+            Err(why) => return Some(untested(why.to_string())),
+        };
+        Some(match tls_versions::judge(wanted, configured.as_deref(), &found.versions) {
             Ok((outcome, finding)) => check.with_outcome(outcome, finding),
-            Err(message) => check.inconclusive(RequestFailed { url: format!("https://{host}"), message }),
+            Err(why) => untested(why.to_string()),
         })
     }
 }

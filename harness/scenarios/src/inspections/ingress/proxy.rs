@@ -6,7 +6,7 @@ use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_engine::InspectionContext;
-use gauntlet_findings::Error;
+use gauntlet_findings::{Error, Finding};
 pub use gauntlet_recording::ingress_probe::{Burst, Handshakes, Response};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -49,7 +49,7 @@ impl<'a> Proxy<'a> {
         ctx: &'a InspectionContext,
         configuration: String,
         keys: Value,
-    ) -> Result<Result<Self, String>, Error> {
+    ) -> Result<Result<Self, Finding>, Error> {
         let mut nginx = agent_pod::container("nginx", IMAGE);
         // The image's nginx has this file capability, and Linux refuses to execute such a file without it. The
         // `restricted` Pod Security Standard allows it.
@@ -67,7 +67,7 @@ impl<'a> Proxy<'a> {
         let fatal_error = proxy.fatal_error().await;
         proxy.remove_after_failure(ctx).await;
         match fatal_error {
-            Some(fatal_error) => Ok(Err(fatal_error)),
+            Some(fatal_error) => Ok(Err(Finding::quote(fatal_error))),
             None => Err(started.err().unwrap_or_else(|| Error::harness("the ingress proxy does not start"))),
         }
     }

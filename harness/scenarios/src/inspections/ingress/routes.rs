@@ -110,7 +110,7 @@ async fn run(ctx: &InspectionContext) -> Result<(), Error> {
         Ok(proxy) => proxy,
         Err(complaint) => {
             for ingress in ingresses {
-                ctx.record(check(ctx, ingress, ROUTES_ANSWER).failed(Finding::quote(&complaint)));
+                ctx.record(check(ctx, ingress, ROUTES_ANSWER).failed(complaint.clone()));
             }
             return Ok(());
         }

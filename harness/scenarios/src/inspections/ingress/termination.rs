@@ -142,8 +142,8 @@ async fn read(ctx: &ResultContext, host: &Host, name: &str) -> Served {
         |key: &str| data.get(key).map(|value| String::from_utf8_lossy(&value.0).into_owned()).unwrap_or_default();
     match certificates::key_pair(&text("tls.crt"), &text("tls.key"), &host.name) {
         Ok(pair) => pair.map_or(Served::Default, Served::Own),
-        Err(message) => {
-            ctx.remark(CertificateUnreadable { secret: name.to_owned(), message });
+        Err(error) => {
+            ctx.remark(CertificateUnreadable { secret: name.to_owned(), message: error.to_string() });
             Served::Unknown
         }
     }

@@ -35,20 +35,25 @@ pub fn is_valid(versions: &str) -> bool {
     !versions.trim().is_empty() && versions.split_whitespace().all(|version| KNOWN.contains(&version))
 }
 
+/// Why the handshakes say nothing about the deployment.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Untestable {
+    #[error("`ssl-protocols` of the ConfigMap {name} is invalid: `{0}`", name = CONFIG_MAP.1)]
+    InvalidSetting(String),
+    #[error("the TLS library of nginx refuses {0}, which is enabled")]
+    Refused(String),
+}
+
 /// Whether the versions that nginx `accepted` in handshakes are the wanted ones.
 /// The finding says whether they come from the manifests or from the controller's default.
-///
-/// # Errors
-/// The configured value is invalid, or nginx refused a version that it is configured with: the handshakes then say
-/// nothing about the deployment.
-pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Result<(Outcome, Finding), String> {
+pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Result<(Outcome, Finding), Untestable> {
     if let Some(invalid) = configured.filter(|versions| !is_valid(versions)) {
-        return Err(format!("`ssl-protocols` of the ConfigMap {} is invalid: `{invalid}`", CONFIG_MAP.1));
+        return Err(Untestable::InvalidSetting(invalid.to_owned()));
     }
     let versions = |text: &str| text.split_whitespace().map(str::to_owned).collect::<BTreeSet<String>>();
     let enabled = versions(configured.unwrap_or(DEFAULT));
     if let Some(refused) = enabled.iter().find(|version| version.starts_with("TLS") && !accepted.contains(version)) {
-        return Err(format!("the TLS library of nginx refuses {refused}, which is enabled"));
+        return Err(Untestable::Refused(refused.clone()));
     }
     let found = accepted.join(" ");
     let is_same = wanted == "*" || versions(wanted) == versions(&found);

@@ -7,7 +7,7 @@ use gauntlet_cluster::agent_pod;
 use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::ready::is_running;
 use gauntlet_engine::InspectionContext;
-use gauntlet_findings::Error;
+use gauntlet_findings::{Error, Finding};
 use gauntlet_manifests::list;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
@@ -121,7 +121,7 @@ impl<'a> Prometheus<'a> {
         ctx: &'a InspectionContext,
         identity: PodIdentity,
         settings: &Settings,
-    ) -> Result<Result<Self, String>, Error> {
+    ) -> Result<Result<Self, Finding>, Error> {
         // Nothing listens on this port, so the pod is never ready and none of the deployment's Services routes to it.
         let never_ready = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let containers = settings.containers(ctx.cluster().agent_image());
@@ -134,7 +134,7 @@ impl<'a> Prometheus<'a> {
             Err(error) => match prometheus.logged_error().await {
                 Some(LoggedError::Rules(rule_error)) => {
                     prometheus.remove().await?;
-                    Ok(Err(rule_error))
+                    Ok(Err(Finding::quote(rule_error)))
                 }
                 Some(LoggedError::Configuration(message)) => {
                     Err(Error::harness(format!("Prometheus rejects the configuration for the monitors: {message}")))

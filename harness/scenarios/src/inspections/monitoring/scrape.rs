@@ -95,7 +95,7 @@ async fn run(ctx: &InspectionContext) -> Result<(), Error> {
         Ok(prometheus) => prometheus,
         Err(rule_error) => {
             for alert in &monitoring.alerts {
-                ctx.record(judge.check(ALERT_SILENT, &alert.name).failed(Finding::quote(&rule_error)));
+                ctx.record(judge.check(ALERT_SILENT, &alert.name).failed(rule_error.clone()));
             }
             return Ok(());
         }

@@ -12,6 +12,7 @@ mod jobs;
 
 use futures::future::join_all;
 use gauntlet_cluster::exec::ContainerRef;
+use gauntlet_cluster::exec::Unanswered;
 use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{not_yet, probe, ready};
@@ -145,7 +146,7 @@ async fn inspect_workload(
     };
     let result = match idle.start().await {
         Ok(Ok(pod)) => inspect_pod(ctx, &check, promised, Some(pod)).await,
-        Ok(Err(container)) => check.skipped(ImageWithoutSleep { container }),
+        Ok(Err(lacking)) => check.skipped(lacking),
         Err(error) => check.inconclusive(Finding::quote(error.to_string())),
     };
     (result, idle.remove().await)
@@ -193,7 +194,7 @@ async fn inspect_pod(
             Err(why) => {
                 let container = format!("{container} of {}", pod.name_any());
                 ctx.note(format!("{container} cannot be inspected: {why}"));
-                uninspected.insert(container, why);
+                uninspected.insert(container, why.to_string());
             }
         }
     }
@@ -304,11 +305,11 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
     mounts.find(|mount| volumes.contains(&mount.name.as_str())).map(|mount| mount.mount_path.clone())
 }
 
-async fn inspect_container(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
+async fn inspect_container(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, Unanswered> {
     let InspectedContainer { namespace, pod, container, inspector, security, .. } = inspected;
     let reader = ContainerRef { namespace, pod, container: inspector };
     enter(ctx, reader, container, None).await?;
-    let mut found = probe::confinement(ctx.access(), reader).await.map_err(|error| error.to_string())?;
+    let mut found = probe::confinement(ctx.access(), reader).await?;
     let Some(security) = found.processes.first().and_then(|first| same_privileges(security, first)) else {
         ctx.note(format!("nothing is attempted in {container} of {pod}, which is privileged"));
         return Ok(found);
@@ -316,7 +317,7 @@ async fn inspect_container(ctx: &InspectionContext, inspected: &InspectedContain
     let name = format!("{inspector}-attempts");
     let second = ContainerRef { namespace, pod, container: &name };
     enter(ctx, second, container, Some(security)).await?;
-    found.attempts = Some(probe::attempts(ctx.access(), second).await.map_err(|error| error.to_string())?);
+    found.attempts = Some(probe::attempts(ctx.access(), second).await?);
     Ok(found)
 }
 
@@ -326,13 +327,12 @@ async fn enter(
     inspector: ContainerRef<'_>,
     container: &str,
     security: Option<Value>,
-) -> Result<(), String> {
+) -> Result<(), Error> {
     let access = ctx.access();
     let image = ctx.cluster().agent_image();
     probe::add_container_beside(access, inspector, container, image, LIVES_FOR, security).await?;
     let what = format!("{inspector} to run");
-    let running = ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, inspector));
-    running.await.map_err(|error| error.to_string())
+    ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, inspector)).await
 }
 
 /// Checks that an ephemeral container is running.

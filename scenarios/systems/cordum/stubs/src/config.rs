@@ -65,11 +65,10 @@ impl Pools {
 }
 
 impl Policy {
-    /// The decision and the reason for it.
-    pub fn decide(&self, topic: &str) -> (Decision, String) {
+    pub fn decide(&self, topic: &str) -> Decision {
         match self.rules.iter().find(|rule| fits(&rule.topic, topic)) {
-            Some(rule) => (rule.decision, format!("rule for {}", rule.topic)),
-            None => (self.default, "default".into()),
+            Some(rule) => rule.decision,
+            None => self.default,
         }
     }
 }
@@ -108,8 +107,8 @@ mod tests {
     fn first_rule_that_fits_decides() {
         let policy: Policy =
             serde_saphyr::from_str("default: allow\nrules: [{topic: 'job.bad*', decision: deny}]").unwrap();
-        assert_eq!(policy.decide("job.badly").0, Decision::Deny);
-        assert_eq!(policy.decide("job.good").0, Decision::Allow);
+        assert_eq!(policy.decide("job.badly"), Decision::Deny);
+        assert_eq!(policy.decide("job.good"), Decision::Allow);
     }
 
     #[test]

@@ -27,7 +27,7 @@ struct Proxy {
 /// # Errors
 /// `API_KEY` missing, or a port that is taken.
 pub async fn run(common: &Common) -> Result<()> {
-    let client = stub_support::https_client(|builder| builder.timeout(Duration::from_secs(15)))?;
+    let client = gauntlet_agent::http_client::plain(|builder| builder.timeout(Duration::from_secs(15)))?;
     let gateway = env("GATEWAY_URL").unwrap_or_else(|| "http://cordum-api-gateway:8081".into());
     let proxy = Proxy { client, gateway: gateway.trim_end_matches('/').into(), api_key: required("API_KEY")? };
     let router = Router::new()

@@ -131,7 +131,7 @@ fn is_topic(text: &str) -> bool {
 impl Gateway {
     /// Publishes the job to JetStream. Returns false if the safety kernel denies it.
     async fn accept(&self, job: &Job) -> Result<bool> {
-        let decision = self.safety.evaluate(&job.id, &job.topic).await?;
+        let decision = self.safety.evaluate(&job.topic).await?;
         let label = if decision.allowed { "allow" } else { "deny" };
         self.metrics.count("cordum_safety_evaluations_total", &[("decision", label)]);
         if !decision.allowed {

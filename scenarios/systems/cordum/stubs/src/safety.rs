@@ -1,19 +1,16 @@
 //! The safety kernel and its client: one gRPC method that allows or denies a job by its topic.
 
-use std::convert::Infallible;
-use std::future::Future;
+use std::future::ready;
 use std::path::Path;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context as TaskContext, Poll};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use axum::extract::State;
+use axum::routing::post;
 use gauntlet_agent::settings::env;
 use http::uri::PathAndQuery;
 use tonic::body::Body;
-use tonic::codegen::Service;
-use tonic::server::{NamedService, UnaryService};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Response, Status};
 use tonic_prost::ProstCodec;
@@ -27,8 +24,6 @@ const EVALUATE: &str = "/cordum.safety.v1.SafetyKernel/Evaluate";
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct EvaluateRequest {
     #[prost(string, tag = "1")]
-    pub job: String,
-    #[prost(string, tag = "2")]
     pub topic: String,
 }
 
@@ -36,8 +31,6 @@ pub struct EvaluateRequest {
 pub struct EvaluateReply {
     #[prost(bool, tag = "1")]
     pub allowed: bool,
-    #[prost(string, tag = "2")]
-    pub reason: String,
 }
 
 /// Runs the safety kernel until TERM.
@@ -49,52 +42,18 @@ pub async fn run(common: &Common) -> Result<()> {
     let policy: Policy = config::read(Path::new(&file))?;
     let _redis = common.redis().await?;
     let _nats = common.jetstream("cordum-safety-kernel").await?;
-    let kernel = Kernel { policy: Arc::new(policy) };
+    let handler = post(evaluate).with_state(Arc::new(policy));
     let address = common.address("GRPC_ADDR", 50051)?;
-    grpc::serve(common, address, |routes| routes.add_service(kernel)).await
+    grpc::serve(common, address, |routes| routes.into_axum_router().route(EVALUATE, handler).into()).await
 }
 
-#[derive(Clone)]
-struct Kernel {
-    policy: Arc<Policy>,
-}
-
-impl NamedService for Kernel {
-    const NAME: &'static str = "cordum.safety.v1.SafetyKernel";
-}
-
-type Pending<T> = Pin<Box<dyn Future<Output = T> + Send>>;
-
-impl UnaryService<EvaluateRequest> for Kernel {
-    type Response = EvaluateReply;
-    type Future = Pending<Result<Response<EvaluateReply>, Status>>;
-
-    fn call(&mut self, request: Request<EvaluateRequest>) -> Self::Future {
-        let (decision, reason) = self.policy.decide(&request.get_ref().topic);
-        let reply = EvaluateReply { allowed: decision == Decision::Allow, reason };
-        Box::pin(async move { Ok(Response::new(reply)) })
-    }
-}
-
-impl Service<http::Request<Body>> for Kernel {
-    type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = Pending<Result<Self::Response, Infallible>>;
-
-    fn poll_ready(&mut self, _: &mut TaskContext<'_>) -> Poll<Result<(), Infallible>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        let kernel = self.clone();
-        Box::pin(async move {
-            if request.uri().path() != EVALUATE {
-                return Ok(Status::unimplemented("the safety kernel knows Evaluate only").into_http());
-            }
-            let codec = ProstCodec::<EvaluateReply, EvaluateRequest>::default();
-            Ok(tonic::server::Grpc::new(codec).unary(kernel, request).await)
-        })
-    }
+async fn evaluate(State(policy): State<Arc<Policy>>, request: axum::extract::Request) -> http::Response<Body> {
+    let decide = tower::service_fn(|request: Request<EvaluateRequest>| {
+        let allowed = policy.decide(&request.get_ref().topic) == Decision::Allow;
+        ready(Ok::<_, Status>(Response::new(EvaluateReply { allowed })))
+    });
+    let codec = ProstCodec::<EvaluateReply, EvaluateRequest>::default();
+    tonic::server::Grpc::new(codec).unary(decide, request).await
 }
 
 /// The safety kernel's client. It connects lazily and reconnects after a failure.
@@ -122,10 +81,10 @@ impl SafetyClient {
 
     /// # Errors
     /// The kernel cannot be reached or refuses to answer; nothing was decided.
-    pub async fn evaluate(&self, job: &str, topic: &str) -> Result<EvaluateReply> {
+    pub async fn evaluate(&self, topic: &str) -> Result<EvaluateReply> {
         let mut grpc = tonic::client::Grpc::new(self.channel.clone());
         grpc.ready().await.context("the safety kernel cannot be reached")?;
-        let request = Request::new(EvaluateRequest { job: job.into(), topic: topic.into() });
+        let request = Request::new(EvaluateRequest { topic: topic.into() });
         let codec = ProstCodec::<EvaluateRequest, EvaluateReply>::default();
         let reply = grpc.unary(request, PathAndQuery::from_static(EVALUATE), codec).await;
         match reply {

@@ -77,7 +77,7 @@ impl Worker {
 
     async fn run(&self, job: &Job) -> Result<()> {
         let began = Instant::now();
-        let decision = self.safety.evaluate(&job.id, &job.topic).await?;
+        let decision = self.safety.evaluate(&job.topic).await?;
         let state = if !decision.allowed {
             State::Denied
         } else if State::is_terminal(&self.jobs.begin(&job.id).await?) {

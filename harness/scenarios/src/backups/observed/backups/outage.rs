@@ -2,13 +2,13 @@
 //! these Jobs did not destroy them.
 
 use super::Observed;
-use crate::backups::incomplete::incomplete;
 use crate::backups::job_end::await_end;
 use crate::backups::observed::trial::{self, Run, Trial};
 use crate::backups::observed::{dates, files};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use gauntlet_checks::backup_survival::Listing;
+use gauntlet_checks::incomplete_backups::{IncompleteBackup, JobEnd, LeftFiles};
 use gauntlet_cluster::jobs::Ended;
 use gauntlet_findings::{Error, findings, words};
 use gauntlet_model::contract::store::Store;
@@ -90,8 +90,11 @@ pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
 async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> CheckResult {
     let written = trial.written_since(run).await;
     if ended.succeeded {
-        let left = written.map(|files| files::named(&files).into_iter().collect()).map_err(|why| why.message);
-        let result = incomplete(check, Some(ended), left, GIVES_UP_WITHIN);
+        let files = match written {
+            Ok(files) => LeftFiles::Listed { names: files::named(&files) },
+            Err(why) => LeftFiles::Unknown { message: why.message },
+        };
+        let result = IncompleteBackup { check: check.clone(), end: JobEnd::Succeeded, files }.check();
         let summary = format!("the backup job {} reports success{{during}}", trial.name());
         return CheckResult { finding: result.finding.hint(HIDDEN_FAILURE).summarized(summary), ..result };
     }

@@ -1,6 +1,6 @@
 //! The `assert` and `error` actions. Both watch the objects, so that `throughout` sees every version of each object.
 
-use super::attempts::ActionResult;
+use super::attempts::{ActionResult, Unmet};
 use super::objects::{Selection, description};
 use crate::experiments::matching::{self, Difference};
 use crate::experiments::schedule::{Action, RetryLimits};
@@ -71,8 +71,10 @@ async fn watch(
         let after = began.get_or_insert_with(Instant::now).elapsed();
         match (judge(&selection.object, &objects, must_match, &ctx.redactor), retry_limits.throughout) {
             (Ok(()), None) => return Ok(Ok(())),
-            (Err(why), Some(_)) => return Ok(Err(format!("after {:.1} s, {why}", after.as_secs_f64()))),
-            (ending, _) => last_result = Ok(ending.map_err(|why| format!("after {}, {why}", HumanDuration(watch_for)))),
+            (Err(why), Some(_)) => return Ok(Err(Unmet(format!("after {:.1} s, {why}", after.as_secs_f64())))),
+            (ending, _) => {
+                last_result = Ok(ending.map_err(|why| Unmet(format!("after {}, {why}", HumanDuration(watch_for)))))
+            }
         }
     }
     if began.is_some() && last_result.is_err() {
@@ -107,16 +109,16 @@ fn judge(expected: &Value, objects: &Objects, must_match: bool, redactor: &Redac
     fields.as_object_mut().into_iter().for_each(|keys| keys.retain(|key, _| key != "kind" && key != "apiVersion"));
     let compared = objects.iter().map(|(name, object)| (name, matching::differences(&fields, object)));
     match compared.min_by_key(|(_, differences)| differences.len()) {
-        None if must_match => Err(format!("there is no {}", description(expected))),
+        None if must_match => Err(Unmet(format!("there is no {}", description(expected)))),
         Some((name, differences)) if differences.is_empty() && !must_match => {
-            Err(format!("{kind} {name} matches, and no object may"))
+            Err(Unmet(format!("{kind} {name} matches, and no object may")))
         }
         Some((name, differences)) if !differences.is_empty() && must_match => {
             let diff = diff(kind, &differences, redactor);
-            Err(match objects.len() {
+            Err(Unmet(match objects.len() {
                 1 => format!("{kind} {name} does not match\n{diff}"),
                 count => format!("none of {} matches; {kind} {name} comes closest\n{diff}", plural(count, "object")),
-            })
+            }))
         }
         _ => Ok(()),
     }
@@ -145,7 +147,7 @@ mod tests {
         ] {
             let objects: Objects = phases.iter().map(|phase| pod(phase)).collect();
             for (is_wanted, says) in [(true, of_assert), (false, of_error)] {
-                let why = judge(&expected, &objects, is_wanted, &Redactor::default()).err().unwrap_or_default();
+                let why = judge(&expected, &objects, is_wanted, &Redactor::default()).err().unwrap_or_default().0;
                 assert!(why.contains(says) && why.is_empty() == says.is_empty(), "{phases:?}: {why}");
             }
         }
@@ -155,7 +157,7 @@ mod tests {
     fn the_diff_of_a_secret_has_no_value() {
         let objects = Objects::from([("db".to_owned(), json!({"data": {"a": "YWN0dWFs"}}))]);
         let expected = json!({"kind": "Secret", "data": {"a": "d2FudGVk"}});
-        let why = judge(&expected, &objects, true, &Redactor::default()).unwrap_err();
+        let why = judge(&expected, &objects, true, &Redactor::default()).unwrap_err().0;
         assert!(why.contains("data.a") && !why.contains("YWN0") && !why.contains("d2Fu"), "{why}");
     }
 }

@@ -12,8 +12,12 @@ use serde_json::Value;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Whether an action has passed. The error says why it has failed.
-pub(super) type ActionResult = Result<(), String>;
+/// The deployment has not done what an action expects. An [`Error`] instead means that the action could not be taken.
+#[derive(Debug, Default, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Unmet(pub String);
+
+pub(super) type ActionResult = Result<(), Unmet>;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -31,10 +35,10 @@ pub(super) async fn repeat<'a>(
         let after = HumanDuration(Duration::from_secs(began.elapsed().as_secs()));
         match (ending, retry_limits.throughout) {
             (Ok(()), Some(time)) if began.elapsed() < time => {}
-            (Err(why), Some(_)) => return Ok(Err(format!("attempt {count} failed after {after}: {why}"))),
+            (Err(why), Some(_)) => return Ok(Err(Unmet(format!("attempt {count} failed after {after}: {why}")))),
             (Err(_), None) if retry_limits.retries && began.elapsed() + PAUSE < retry_limits.timeout => {}
             (Err(why), None) if retry_limits.retries => {
-                return Ok(Err(format!("{} failed within {after}; the last: {why}", plural(count, "attempt"))));
+                return Ok(Err(Unmet(format!("{} failed within {after}; the last: {why}", plural(count, "attempt")))));
             }
             (ending, _) => return Ok(ending),
         }
@@ -48,7 +52,7 @@ pub(super) fn compare(mut expected: Value, actual: &Value, redactor: &Redactor) 
     expected.as_object_mut().into_iter().for_each(|keys| keys.retain(|_, value| !value.is_null()));
     let differences = matching::differences(&expected, actual);
     let diff = || matching::diff(&differences, |_, value| redactor.text(&value.to_string()));
-    if differences.is_empty() { Ok(()) } else { Err(diff()) }
+    if differences.is_empty() { Ok(()) } else { Err(Unmet(diff())) }
 }
 
 #[cfg(test)]
@@ -71,7 +75,7 @@ mod tests {
             let count = AtomicUsize::new(0);
             let attempt = || {
                 let has_passed = results.as_bytes()[count.fetch_add(1, Ordering::Relaxed)] == b'+';
-                async move { Ok(has_passed.then_some(()).ok_or_else(String::new)) }.boxed()
+                async move { Ok(has_passed.then_some(()).ok_or_else(Unmet::default)) }.boxed()
             };
             let ending = repeat(RetryLimits { timeout: five, retries, throughout }, attempt).await.unwrap();
             assert_eq!((ending.is_ok(), count.into_inner()), (passes, attempts), "{results}");

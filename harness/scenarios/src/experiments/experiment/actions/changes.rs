@@ -1,6 +1,6 @@
 //! The `apply`, `patch`, `scale` and `delete` actions. Each records how to revert its change.
 
-use super::attempts::{ActionResult, compare};
+use super::attempts::{ActionResult, Unmet, compare};
 use super::objects::{Selection, description};
 use crate::experiments::experiment::reversals::{Reversal, await_seen};
 use crate::experiments::experiment::running::RunningExperiment;
@@ -31,7 +31,7 @@ pub(super) async fn change(
         let found = changeable(experiment, &selection).await?;
         let refusal = match action {
             Action::Apply(_) if found.is_empty() => create(experiment, &selection).await?,
-            _ if found.is_empty() => return Ok(Err(format!("there is no {what}"))),
+            _ if found.is_empty() => return Ok(Err(Unmet(format!("there is no {what}")))),
             Action::Delete(_) => delete(experiment, &selection, &found).await?,
             _ => patch(experiment, &selection, &found, change.patch_type).await?,
         };
@@ -40,11 +40,11 @@ pub(super) async fn change(
                 await_gone(experiment, &selection, &found, action.retry_limits().timeout).await
             }
             (None, None) => Ok(()),
-            (None, Some(_)) => Err(format!("the API has accepted the change of {what}")),
-            (Some(message), None) => Err(format!("the API has refused the change: {message}")),
+            (None, Some(_)) => Err(Unmet(format!("the API has accepted the change of {what}"))),
+            (Some(message), None) => Err(Unmet(format!("the API has refused the change: {message}"))),
             (Some(message), Some(expected)) => {
                 compare(json!({"refused": expected}), &json!({"refused": message}), &experiment.ctx.redactor)
-                    .map_err(|diff| format!("the API has refused the change for another reason\n{diff}"))
+                    .map_err(|diff| Unmet(format!("the API has refused the change for another reason\n{diff}")))
             }
         };
         if ending.is_err() {
@@ -146,7 +146,7 @@ async fn await_gone(
         left.map_or(Ok(()), |left| Err(format!("{} still exists", left.name_any())))
     };
     let what = format!("{} to be deleted", description(&selection.object));
-    experiment.ctx.poll_until(&what, within, are_gone).await.map_err(|late| late.to_string())
+    experiment.ctx.poll_until(&what, within, are_gone).await.map_err(|late| Unmet(late.to_string()))
 }
 
 fn refusal(error: &kube::Error) -> Result<Refusal, Error> {

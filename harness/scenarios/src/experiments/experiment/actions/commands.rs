@@ -1,6 +1,6 @@
 //! The `exec` action, which runs a command in a pod, and the `run` action, which runs one on this machine.
 
-use super::attempts::{ActionResult, compare, repeat};
+use super::attempts::{ActionResult, Unmet, compare, repeat};
 use super::objects::default_namespace;
 use crate::experiments::experiment::roles::VictimSearch;
 use crate::experiments::experiment::running::RunningExperiment;
@@ -52,11 +52,11 @@ pub(super) async fn exec(
             let look = || pods(experiment, target);
             let found = match experiment.ctx.poll_until("a pod for the command", retry_limits.timeout, look).await {
                 Ok(found) => found,
-                Err(late) => return Ok(Err(why_none_runs(experiment.ctx, target, late.last_seen.0))),
+                Err(late) => return Ok(Err(Unmet(why_none_runs(experiment.ctx, target, late.last_seen.0)))),
             };
             for victim in &found {
                 if let Err(why) = exec_in(experiment, exec, victim, retry_limits.timeout).await? {
-                    return Ok(Err(format!("in {}, {why}", victim.pod.name_any())));
+                    return Ok(Err(Unmet(format!("in {}, {why}", victim.pod.name_any()))));
                 }
             }
         }
@@ -112,12 +112,12 @@ async fn exec_in(
     match exec::exec(experiment.ctx.access(), container_ref, &argv, within).await {
         // The code -1 means that the command did not start. Fail here, since an expectation such as `{$not: 0}` would
         // otherwise pass for a program that the image lacks.
-        Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
+        Ok(output) if output.code == -1 => Ok(Err(Unmet(format!("the command did not start{}", tail(&output))))),
         Ok(output) => {
             log(experiment, &exec.command, &output).await?;
             Ok(judge(exec.expect.as_ref(), &output, &experiment.ctx.redactor))
         }
-        Err(error) => Ok(Err(error.message)),
+        Err(error) => Ok(Err(Unmet(error.message))),
     }
 }
 
@@ -139,11 +139,11 @@ pub(super) async fn run(
         let Ended { output, is_late } = command.run(program, arguments, retry_limits.timeout).await?;
         log(experiment, argv, &output).await?;
         if is_late {
-            return Ok(Err(format!(
+            return Ok(Err(Unmet(format!(
                 "the command did not end within {}{}",
                 HumanDuration(retry_limits.timeout),
                 tail(&output)
-            )));
+            ))));
         }
         let expects_not_found = expected.is_some_and(|expected| expected.exit_code == Some(json!(NOT_FOUND)));
         if output.code == NOT_FOUND && !expects_not_found {
@@ -193,14 +193,14 @@ fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor
     }
     let actual =
         json!({"exitCode": output.code, "stdout": output.stdout.trim_end(), "stderr": output.stderr.trim_end()});
-    compare(json!(expected), &actual, redactor).map_err(|diff| {
+    compare(json!(expected), &actual, redactor).map_err(|Unmet(diff)| {
         // A short output that is in the diff is not shown twice.
         let rest = |name: &str, text: &str| {
             let is_shown = diff.contains(&format!("\n+ {name}: ")) && !diff.contains('…');
             if is_shown { String::new() } else { text.to_owned() }
         };
         let rest = Output { stdout: rest("stdout", &output.stdout), stderr: rest("stderr", &output.stderr), ..*output };
-        format!("the command did not end as expected\n{diff}{}", tail(&rest))
+        Unmet(format!("the command did not end as expected\n{diff}{}", tail(&rest)))
     })
 }
 
@@ -246,7 +246,7 @@ mod tests {
         ] {
             let output = Output { stdout: "3\n".to_owned(), stderr: String::new(), code };
             let expected = gauntlet_manifests::yaml::parse("expect", expected).unwrap();
-            let why = judge(Some(&expected), &output, &Redactor::default()).err().unwrap_or_default();
+            let why = judge(Some(&expected), &output, &Redactor::default()).err().unwrap_or_default().0;
             assert!(why.contains(says) && why.is_empty() == says.is_empty(), "{expected:?}: {why}");
         }
     }

@@ -19,7 +19,7 @@ use super::settling;
 use super::stage::Stage;
 use crate::clients::SERVED;
 use crate::experiments::schedule::Action;
-use attempts::ActionResult;
+use attempts::{ActionResult, Unmet};
 use futures::FutureExt;
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -93,7 +93,7 @@ pub(super) async fn take(
     ctx.note(format!("line {}: {description}", action.line));
     let ending: ActionResult =
         attempt.await.map_err(|error| error.doing(format!("{}:{}", experiment.file, action.line)))?;
-    let failure = |why| ActionFailed { file: experiment.file.clone(), line: action.line, why }.into();
+    let failure = |Unmet(why)| ActionFailed { file: experiment.file.clone(), line: action.line, why }.into();
     let check = steady.named(STEP_PASSES).about(Subject::entry(&description));
     Ok(ctx.check_step(&check, ending.map_err(failure)))
 }

@@ -1,6 +1,6 @@
 //! The `http` action. The request is sent from the pod of Gauntlet's clients, so it goes through the Service.
 
-use super::attempts::{ActionResult, compare, repeat};
+use super::attempts::{ActionResult, Unmet, compare, repeat};
 use super::objects::default_namespace;
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
@@ -83,9 +83,11 @@ fn judge(http: &Http, outcome: &Outcome, redactor: &Redactor) -> ActionResult {
     let mut expected = http.expect.clone().unwrap_or_default();
     let mut actual = json!(outcome);
     match outcome {
-        Outcome::Failure { error } if expected.error.is_none() => return Err(format!("no response arrived: {error}")),
+        Outcome::Failure { error } if expected.error.is_none() => {
+            return Err(Unmet(format!("no response arrived: {error}")));
+        }
         Outcome::Response { status, .. } if expected.error.is_some() => {
-            return Err(format!("a response with status {status} arrived, and none was expected"));
+            return Err(Unmet(format!("a response with status {status} arrived, and none was expected")));
         }
         Outcome::Response { body, .. } => {
             actual["body"] = body.trim_end().into();
@@ -96,7 +98,8 @@ fn judge(http: &Http, outcome: &Outcome, redactor: &Redactor) -> ActionResult {
     expected.body = expected.body.map(|body| body.as_str().map_or(body.clone(), |text| text.trim_end().into()));
     let lower_case = |(name, value): (String, Value)| (name.to_lowercase(), value);
     expected.headers = expected.headers.map(|headers| headers.into_iter().map(lower_case).collect());
-    compare(json!(expected), &actual, redactor).map_err(|diff| format!("the response is not as expected\n{diff}"))
+    compare(json!(expected), &actual, redactor)
+        .map_err(|diff| Unmet(format!("the response is not as expected\n{diff}")))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use crate::experiments::drain::member_down::MemberDown;
 use crate::experiments::eviction::pdbs;
 use crate::experiments::experiment::running::RunningExperiment;
-use crate::experiments::placement::{most_disruptive, most_disruptive_with, shards};
+use crate::experiments::placement::{most_disruptive, shards};
 use crate::experiments::schedule::Step;
 use gauntlet_checks::experiment::quorums;
 use gauntlet_checks::experiment::zones::{self, TooFewZones};
@@ -28,7 +28,7 @@ pub fn each(step: &Step, nodes: Vec<String>) -> Result<Vec<Step>, Error> {
 pub async fn busiest(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let nodes: Vec<Vec<String>> = ctx.cluster().workers().iter().map(|node| vec![node.clone()]).collect();
     let stores = shards::all(ctx).await?;
-    Ok(vec![on(step, most_disruptive_with(ctx, &nodes, &stores).ok_or_else(no_node)?)])
+    Ok(vec![on(step, most_disruptive(ctx, &nodes, &stores).ok_or_else(no_node)?)])
 }
 
 pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
@@ -37,7 +37,7 @@ pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
         ctx.inapplicable(TooFewZones);
         return Ok(vec![]);
     }
-    let nodes = most_disruptive(ctx, &groups);
+    let nodes = most_disruptive(ctx, &groups, &[]);
     Ok(vec![on(step, nodes.ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?)])
 }
 

@@ -10,6 +10,7 @@ use gauntlet_checks::experiment::recording::{Login, ReleaseChanges};
 use gauntlet_checks::input::Read;
 use gauntlet_checks::judge::Persistence;
 use gauntlet_checks::releases::ChangedTemplate;
+use gauntlet_cluster::poll::NotYet;
 use gauntlet_cluster::startup::{WorkloadRef, workloads};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_findings::Error;
@@ -110,13 +111,13 @@ pub(super) async fn datasets(cue: Cue<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-fn login(ctx: &ScenarioContext, store: &Store, refusal: Option<String>, changed: &[String]) -> Result<Login, Error> {
+fn login(ctx: &ScenarioContext, store: &Store, refusal: Option<NotYet>, changed: &[String]) -> Result<Login, Error> {
     let members = Members::new(ctx, store)?;
     Ok(Login {
         store: store.name.value.clone(),
         namespace: members.namespace().to_owned(),
         pods: members.names().into_iter().collect(),
-        refusal,
+        refusal: refusal.map(|refusal| refusal.0),
         was_refused_before: false,
         changed: changed.to_vec(),
         read: None,

@@ -1,24 +1,23 @@
 //! The condition `settled`, which is also the default end of a fault: the deployment has reacted to the fault, or has
 //! had the time to. What that takes depends only on the fault and on what it hits, and never on the step's checks.
 //!
-//! - `stores`: members that are down or cut off; `nodes`: lost nodes
+//! - `stores`: members that are down or cut off; `nodes`: lost nodes; `autoscalers`: loads
 
+mod autoscalers;
 mod nodes;
 mod stores;
 
 use super::stage::{Stage, nothing};
 use crate::clients::SERVED;
-use crate::experiments::autoscaler::{load, scale_down, thresholds};
 use crate::experiments::calls::probes;
 use futures::FutureExt;
-use futures::future::{join_all, try_join_all};
+use futures::future::try_join_all;
 use gauntlet_checks::callers::LONGEST_OUTAGE;
 use gauntlet_checks::experiment::recording::{Effect, InjectedFault};
-use gauntlet_checks::experiment::{Answer, disks, pods};
+use gauntlet_checks::experiment::{disks, pods};
 use gauntlet_checks::full_volume::ENOUGH_FAILURES;
 use gauntlet_cluster::clock::now_us;
 use gauntlet_cluster::startup::WorkloadRef;
-use gauntlet_faults::autoscaler::loaded;
 use gauntlet_faults::victims;
 use gauntlet_findings::Error;
 use gauntlet_findings::duration::micros;
@@ -65,7 +64,7 @@ pub(super) async fn of_fault(stage: Stage<'_>, fault: &InjectedFault) -> Result<
         Effect::VolumesFull => await_failed_writes(stage, fault).await,
         // A bad release fails at once. Without more requests, a single failure would exceed an error rate of 1 %.
         Effect::BadRelease => stage.experiment.fleet.await_services(2 * SERVED).await?,
-        Effect::HighLoad | Effect::ModerateLoad | Effect::LowLoad => follow_autoscalers(stage, fault).boxed().await?,
+        Effect::HighLoad | Effect::ModerateLoad | Effect::LowLoad => autoscalers::settle(stage, fault).boxed().await?,
         _ => {}
     }
     Ok(())
@@ -101,23 +100,4 @@ async fn await_failed_writes(stage: Stage<'_>, fault: &InjectedFault) {
         if has_few { Err("a client has few failures") } else { Ok(()) }
     };
     stage.experiment.ctx.poll_until("writes to fail", WRITES_FAIL_WITHIN, look).await.ok();
-}
-
-/// Takes a load through its course, and records what the autoscalers do.
-async fn follow_autoscalers(stage: Stage<'_>, fault: &InjectedFault) -> Result<(), Error> {
-    let ctx = stage.experiment.ctx;
-    let recorder = &stage.experiment.recorder;
-    let targets = loaded(ctx, &workloads(stage, fault)?, &stage.read(|reader| reader.before().clone()));
-    let began_us = stage.read(|reader| reader.interval.began_us);
-    let answers: Vec<Answer> = match fault.effect {
-        Effect::HighLoad => join_all(targets.iter().map(|target| load::watch(ctx, target, recorder, began_us))).await,
-        Effect::ModerateLoad => {
-            try_join_all(targets.into_iter().map(|target| scale_down::watch(ctx, recorder, target))).await?
-        }
-        _ => try_join_all(targets.iter().map(|target| thresholds::observe(ctx, target))).await?,
-    };
-    stage.observe(|observed| {
-        observed.scaling.judgements.extend(answers.into_iter().flat_map(|answer| answer.judgements))
-    });
-    Ok(())
 }

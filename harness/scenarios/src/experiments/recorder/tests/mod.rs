@@ -1,8 +1,8 @@
 //! Gives each check a recording in which it has no objection, and a defect that makes it object.
 
+mod autoscalers;
 mod scene;
 
-use gauntlet_checks::autoscalers::{SCALES_OUT, ScaleUp};
 use gauntlet_checks::callers::{ContainerExits, Exits};
 use gauntlet_checks::experiment::facts::{Election, SERVICES};
 use gauntlet_checks::experiment::recording::{
@@ -58,6 +58,7 @@ fn promote(status: &mut Status) {
 fn scene(contract: &Contract, check: NamedCheck, is_broken: bool) -> Scene<'_> {
     of_store(contract, check, is_broken)
         .or_else(|| of_pods(contract, check, is_broken))
+        .or_else(|| autoscalers::scene(contract, check, is_broken))
         .unwrap_or_else(|| of_samplers(contract, check, is_broken))
 }
 
@@ -307,13 +308,6 @@ fn of_samplers(contract: &Contract, check: NamedCheck, is_broken: bool) -> Scene
                 at_us: 0,
             }]);
         }
-        ScalesOut | ScalesIn | Thresholds => {
-            observed.scaling.input(ScaleUp {
-                check: Check::new("s", SCALES_OUT, "p"),
-                before: 2,
-                wanted: if is_broken { 2 } else { 4 },
-            });
-        }
         _ => panic!("{check} has no recording in which it fails"),
     }
     scene
@@ -389,6 +383,19 @@ fn the_new_pods_of_a_drain_or_a_rollout_have_to_start() {
         scene.fault().effect = effect;
         scene.fault().victims.clear();
         assert_eq!(scene.results(NamedCheck::NewPodsStart)[0].is_failed(), is_broken, "{effect:?}");
+    }
+}
+
+#[test]
+fn a_check_of_terminations_or_rollouts_judges_nothing_without_them() {
+    let contract = contract();
+    for check in [NamedCheck::GracefulShutdown, NamedCheck::NeedsNoSpareNode] {
+        let mut scene = scene(&contract, check, false);
+        scene.pods(WEB, 50.., |pods| pods[0].uid = "new".to_owned());
+        assert!(scene.answer(check).has_judged(&|_| None), "{check}");
+        scene.pods(WEB, 50.., |pods| pods[0].uid = pods[0].name.clone());
+        scene.observed().terminations = Some(Terminations { direct: vec![], pods: vec![(WEB.to_owned(), vec![])] });
+        assert!(!scene.answer(check).has_judged(&|_| None), "{check}");
     }
 }
 

@@ -184,9 +184,13 @@ impl<'a> Scene<'a> {
 
     /// Changes the pods of a workload in these seconds.
     pub fn pods(&mut self, name: &str, during: impl RangeBounds<u64>, change: impl Fn(&mut Vec<PodState>)) {
+        self.workload(name, during, |workload| change(&mut workload.pods));
+    }
+
+    pub fn workload(&mut self, name: &str, during: impl RangeBounds<u64>, change: impl Fn(&mut WorkloadState)) {
         let states = self.recording.cluster.iter_mut().filter(|state| during.contains(&(state.at_us / SECOND)));
         for workload in states.flat_map(|state| &mut state.workloads).filter(|workload| workload.name == name) {
-            change(&mut Arc::make_mut(workload).pods);
+            change(Arc::make_mut(workload));
         }
     }
 
@@ -213,14 +217,18 @@ impl<'a> Scene<'a> {
         Reader { facts, recording, interval: &recording.intervals[0], histories: Some(histories), now_us: 600 * SECOND }
     }
 
-    /// The results of a check, all of whose parts have to be decided.
-    pub fn results(&self, check: NamedCheck) -> Vec<CheckResult> {
+    /// The answer of a check, all of whose parts have to be decided.
+    pub fn answer(&self, check: NamedCheck) -> Answer {
         let mut answer = Answer::default();
         for judge in check.definition().judges {
             judge(&self.reader(), &mut answer).unwrap_or_else(|why| panic!("{check}: {why:?}"));
         }
+        answer
+    }
+
+    pub fn results(&self, check: NamedCheck) -> Vec<CheckResult> {
         let histories = |client: &str| self.histories.get(client).map(|(_, history)| history);
-        let results = answer.judgements.into_iter().flat_map(|judgement| match judgement {
+        let results = self.answer(check).judgements.into_iter().flat_map(|judgement| match judgement {
             Judgement::Input(input, _) => input.checked(&histories).results,
             Judgement::Result(result) => vec![*result],
             _ => vec![],

@@ -22,6 +22,15 @@ pub struct Instance {
     pub release: Option<u32>,
 }
 
+/// Why Traefik serves no route of an IngressRoute.
+#[derive(Debug, thiserror::Error)]
+pub enum Unserved {
+    #[error("this release of Traefik does not read objects of {LEGACY_GROUP}")]
+    LegacyGroup,
+    #[error("Traefik has none of its entry points, only {}", .0.join(", "))]
+    OtherEntryPoints(Vec<String>),
+}
+
 impl Instance {
     /// Reads the Traefik in the manifests. If there is none, assumes the namespace and labels that Traefik's Helm chart
     /// usually has.
@@ -58,12 +67,9 @@ impl Instance {
     }
 
     /// Checks that this Traefik reads the IngressRoute, and has one of its entry points.
-    ///
-    /// # Errors
-    /// Why it serves no route of this IngressRoute.
-    pub fn serves(&self, route: &Manifest) -> Result<(), String> {
+    pub fn serves(&self, route: &Manifest) -> Result<(), Unserved> {
         if !self.knows(route) {
-            return Err(format!("this release of Traefik does not read objects of {LEGACY_GROUP}"));
+            return Err(Unserved::LegacyGroup);
         }
         let mut named =
             list(&route.object["spec"], "entryPoints").filter_map(|entry_point| entry_point.as_str()).peekable();
@@ -71,7 +77,7 @@ impl Instance {
         if self.entry_points.is_empty() || named.peek().is_none() || named.any(is_known) {
             return Ok(());
         }
-        Err(format!("Traefik has none of its entry points, only {}", self.entry_points.join(", ")))
+        Err(Unserved::OtherEntryPoints(self.entry_points.clone()))
     }
 
     /// The `ruleSyntax` that routers need: `v2` for a Traefik before v3, and `None` if the default syntax applies.

@@ -160,7 +160,7 @@ impl<'a> Reader<'a> {
     /// Adds a router, and returns the address of its first backend.
     fn router(&mut self, route: &Manifest, index: usize, rule: &Value) -> Result<String, RuleStatus> {
         let namespace = route.namespace();
-        self.instance.serves(route).map_err(RuleStatus::Refused)?;
+        self.instance.serves(route).map_err(|why| RuleStatus::Refused(why.to_string()))?;
         let mut middlewares = Vec::new();
         for reference in list(rule, "middlewares") {
             middlewares.extend(self.middleware(namespace, reference, 0)?);

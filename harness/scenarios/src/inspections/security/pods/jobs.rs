@@ -2,6 +2,7 @@
 //!
 //! The pod has none of the template's labels, commands, variables or PVCs: nothing selects it, and it changes no data.
 
+use super::ImageWithoutSleep;
 use super::{LIVES_FOR, RUNNING_WITHIN};
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_cluster::own_pods::{self, Namespaces};
@@ -57,19 +58,18 @@ impl<'a> IdlePod<'a> {
         Some(Self { ctx, object: json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}) })
     }
 
-    /// Creates the pod, and waits until its containers run. The inner error names a container whose
-    /// image has no `sleep`.
+    /// Creates the pod, and waits until its containers run.
     ///
     /// # Errors
     /// The pod was refused, or does not run.
-    pub(super) async fn start(&self) -> Result<Result<Arc<Pod>, String>, Error> {
+    pub(super) async fn start(&self) -> Result<Result<Arc<Pod>, ImageWithoutSleep>, Error> {
         let ctx = self.ctx;
         let objects = vec![self.object.clone()];
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await?;
         let runs = |snapshot: &Snapshot| match self.find(snapshot) {
             Some(pod) if ready::is_ready(&pod) => Ok(Ok(pod)),
             Some(pod) => match without_sleep(&pod) {
-                Some(container) => Ok(Err(container)),
+                Some(container) => Ok(Err(ImageWithoutSleep { container })),
                 None => Err(NotYet(ready::pod_problem(&pod).unwrap_or_else(|| "it has terminated".to_owned()))),
             },
             None => Err(not_yet!("it does not exist")),

@@ -126,7 +126,7 @@ async fn direct_requests(
 }
 
 /// Waits until a pod of each workload has terminated, and returns the terminations. Containers that run a substitute,
-/// such as a stub, are left out, and so are workloads in which no pod has begun to terminate.
+/// such as a stub, are left out.
 async fn ends(
     ctx: &ScenarioContext,
     before: &Snapshot,
@@ -151,6 +151,5 @@ async fn ends(
     workloads
         .iter()
         .map(|workload| (workload.name.clone(), reduced(workload_ends(workload, &observed), is_real)))
-        .filter(|(_, pods)| !pods.is_empty())
         .collect()
 }
