@@ -49,22 +49,18 @@ impl ScenarioContext {
             self.prove_effect(&mut injected).await;
             ongoing.push(injected);
         }
-        if !ongoing.iter().all(Ongoing::took_effect) {
-            for mut fault in ongoing {
-                self.heal(&mut fault).await?;
-                self.prove_healing(fault).await;
-            }
-            return Ok(None);
+        let mut observed = None;
+        if ongoing.iter().all(Ongoing::took_effect) {
+            self.phase(Phase::Observe);
+            observed = Some(Box::pin(observe).await?);
         }
-        self.phase(Phase::Observe);
-        let observed = Box::pin(observe).await?;
         self.phase(Phase::Heal);
         for mut fault in ongoing {
             self.heal(&mut fault).await?;
             self.prove_healing(fault).await;
         }
         self.phase(Phase::Recovery);
-        Ok(Some(observed))
+        Ok(observed)
     }
 
     /// Saves the logs of the pods that these faults may destroy.

@@ -2,7 +2,7 @@
 
 use super::autoscaler::KEDA;
 use super::{Manifest, bare_pods, is_of_kubernetes, list};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// API groups whose operators add no workloads that the manifests do not show. These groups are for routing, scaling,
 /// certificates and Secrets. KEDA does create pods for a ScaledJob, but their template is in the ScaledJob's manifest.
@@ -101,6 +101,31 @@ pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
         true => is_in_same_namespace && owners(&created.object).any(is_custom_resource),
         false => has_name_in_metadata || (is_in_same_namespace && name_contains_resource),
     }
+}
+
+/// The definition of a namespaced kind that accepts any content. The first version is the stored one.
+pub fn open_definition<'a>(
+    group: &str,
+    kind: &str,
+    plural: &str,
+    versions: impl IntoIterator<Item = &'a str>,
+) -> Value {
+    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
+    let version = |(at, name)| json!({"name": name, "served": true, "storage": at == 0, "schema": schema});
+    let versions: Vec<Value> = versions.into_iter().enumerate().map(version).collect();
+    // The API server requires this annotation for groups below k8s.io.
+    let annotations = json!({"api-approved.kubernetes.io": "unapproved"});
+    json!({
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": format!("{plural}.{group}"), "annotations": annotations},
+        "spec": {
+            "group": group,
+            "scope": "Namespaced",
+            "names": {"kind": kind, "plural": plural},
+            "versions": versions,
+        },
+    })
 }
 
 #[cfg(test)]

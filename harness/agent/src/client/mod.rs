@@ -9,7 +9,7 @@
 //! requests are `POST /start` (opens the session if the body is a configuration, and responds once the system is
 //! reachable), `POST /stop`, `POST /verify` (reads the final state back), `POST /close`, `GET /status`, `GET /history`
 //! (JSON lines), `GET /peers` (for stores whose members elect a leader). `agent control COMMAND` sends the same
-//! requests from inside the pod. SIGTERM stops the client, prints a summary of each session and exits with 0.
+//! requests from inside the pod. SIGTERM stops the client and exits with 0.
 
 mod api;
 pub(crate) mod changed_keys;
@@ -43,8 +43,8 @@ use tokio_util::sync::CancellationToken;
 pub use config::Config;
 pub use control::{ControlArgs, send_command};
 
+use crate::lifecycle;
 use crate::settings::env;
-use crate::{lifecycle, output};
 use recorder::Recorder;
 use sessions::Sessions;
 
@@ -113,10 +113,6 @@ pub(crate) async fn run(args: ClientArgs, store_client: fn(&str, &Config) -> Res
     let served = control::serve(config.unwrap_or_default().control, sessions.clone(), shutdown).await;
     for runner in sessions.runners() {
         runner.stop().await;
-        // Stdout may be closed. The history file is authoritative.
-        if let Err(error) = output::line(serde_json::json!({"summary": runner.status()})) {
-            tracing::warn!("{error:#}");
-        }
     }
     served
 }

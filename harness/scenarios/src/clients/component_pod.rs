@@ -3,7 +3,6 @@
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef, Unanswered};
-use gauntlet_cluster::forward::Port;
 use gauntlet_cluster::own_pods::{self, Namespaces};
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_cluster::{agent_pod, apply, namespaces, not_yet, running};
@@ -142,11 +141,6 @@ impl<'a> ComponentPod<'a> {
         // `true` requests the log of the container's previous instance, and `false` that of the current one.
         let previous = exec::logs(self.ctx.access(), container_ref, true, Some(LAST_LINES)).await;
         previous.or(exec::logs(self.ctx.access(), container_ref, false, Some(LAST_LINES)).await).ok()
-    }
-
-    /// A port of the pod, for port forwarding.
-    pub fn port(&self, number: u16) -> Port<'_> {
-        Port { namespace: &self.namespace, pod: &self.name, number }
     }
 
     fn container_ref<'p>(&'p self, container: &'p str) -> ContainerRef<'p> {

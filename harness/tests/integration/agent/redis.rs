@@ -104,14 +104,13 @@ fn data_loss_on_primary_is_detected() {
     assert!(found.iter().all(|anomaly| matches!(anomaly, Anomaly::Lost { found: None, .. })), "{found:?}");
 }
 
-fn single_server_client_exits_on_sigterm_with_a_summary() {
+fn single_server_client_exits_on_sigterm() {
     let redis = Single::start();
     let mut client = AGENT.client("redis", &redis.env(), json!({}));
     client.await_ok(100, Duration::from_secs(20));
     let report = check(&client.verified_history(), Needs { plain: 100, waited: 0 });
     assert_eq!(report.conclude(), Conclusion::Clean, "{report:?}");
     assert_eq!(client.process.terminate(), Some(0));
-    assert!(client.process.log().lines().any(|line| line.starts_with("{\"summary\":")), "{}", client.process.log());
 }
 
 fn keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are() {
@@ -184,7 +183,7 @@ pub fn tests() -> Vec<live_test::Test> {
         thawed_primary_loses_no_confirmed_write,
         view_reports_links_and_writable_slots,
         data_loss_on_primary_is_detected,
-        single_server_client_exits_on_sigterm_with_a_summary,
+        single_server_client_exits_on_sigterm,
         keys_of_an_earlier_client_are_not_phantoms_but_unknown_keys_are,
         changed_keys_of_a_cluster_are_current,
         keys_that_get_their_first_values_back_are_stale_or_undeleted,

@@ -12,7 +12,7 @@ use gauntlet_cluster::provider::beyond_api::PodLoad;
 use gauntlet_cluster::{apply, ready, running};
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
-use gauntlet_manifests::{quantity, selector};
+use gauntlet_manifests::{custom, quantity, selector};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Container, Pod};
 use k8s_openapi::kube_aggregator::pkg::apis::apiregistration::v1::APIService;
@@ -145,7 +145,10 @@ impl Publisher {
         let api: Api<APIService> = Api::all(self.access.client.clone());
         match api.get_opt(&format!("{VERSION}.{GROUP}")).await.with_context(|| "cannot look for a metrics server")? {
             Some(served) => Ok(served.spec.is_none_or(|spec| spec.service.is_none())),
-            None => apply::apply(&self.access, &self.run, vec![definition()]).await.map(|()| true),
+            None => {
+                let definition = custom::open_definition(GROUP, "PodMetrics", "pods", [VERSION]);
+                apply::apply(&self.access, &self.run, vec![definition]).await.map(|()| true)
+            }
         }
     }
 
@@ -201,20 +204,6 @@ fn metrics(pod: &Pod, stats: &Value, load: Option<&Load>) -> Option<Value> {
 fn simulated(container: &Container, resource: &str, percent: Option<u32>) -> Option<f64> {
     let request = container.resources.as_ref()?.requests.as_ref()?.get(resource)?;
     Some(quantity::parse(&request.0)? * f64::from(percent?) / 100.0)
-}
-
-fn definition() -> Value {
-    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
-    // The API requires this annotation in groups below `k8s.io`.
-    let annotations = json!({"api-approved.kubernetes.io": "unapproved, in place of a metrics server"});
-    json!({
-        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-        "metadata": {"name": format!("pods.{GROUP}"), "annotations": annotations},
-        "spec": {
-            "group": GROUP, "scope": "Namespaced", "names": {"plural": "pods", "kind": "PodMetrics"},
-            "versions": [{"name": VERSION, "served": true, "storage": true, "schema": schema}],
-        },
-    })
 }
 
 #[cfg(test)]

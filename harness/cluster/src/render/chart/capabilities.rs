@@ -8,6 +8,7 @@ use crate::poll::poll_until;
 use crate::progress::Quiet;
 use gauntlet_findings::Error;
 use gauntlet_findings::error::WithContext;
+use gauntlet_manifests::custom::open_definition;
 use gauntlet_manifests::is_of_kubernetes;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, PostParams};
@@ -30,7 +31,7 @@ impl Placeholders {
         let mut names = Vec::new();
         for ([group, kind], versions) in lacking(access, api_versions).await? {
             let doing = || format!("--api-versions: cannot define {group} for Helm");
-            let mut object = definition(group, kind, &versions);
+            let mut object = open_definition(group, kind, &format!("gauntlet-{}", kind.to_lowercase()), versions);
             apply::label(&mut object, run);
             let typed: CustomResourceDefinition = serde_json::from_value(object.clone()).with_context(doing)?;
             Api::all(access.client.clone()).create(&PostParams::default(), &typed).await.with_context(doing)?;
@@ -89,26 +90,6 @@ pub(super) fn parts(api: &str) -> [&str; 3] {
         api.rsplit_once('/').filter(|(_, kind)| kind.starts_with(char::is_uppercase)).unwrap_or((api, ""));
     let (group, version) = rest.split_once('/').unwrap_or(("", rest));
     [group, version, kind]
-}
-
-fn definition(group: &str, kind: &str, versions: &BTreeSet<&str>) -> Value {
-    let plural = format!("gauntlet-{}", kind.to_lowercase());
-    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
-    let version = |(at, name)| json!({"name": name, "served": true, "storage": at == 0, "schema": schema});
-    let versions: Vec<Value> = versions.iter().enumerate().map(version).collect();
-    // The API server requires this annotation for groups below k8s.io.
-    let annotations = json!({"api-approved.kubernetes.io": "unapproved"});
-    json!({
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": format!("{plural}.{group}"), "annotations": annotations},
-        "spec": {
-            "group": group,
-            "scope": "Namespaced",
-            "names": {"kind": kind, "plural": plural},
-            "versions": versions,
-        },
-    })
 }
 
 #[cfg(test)]

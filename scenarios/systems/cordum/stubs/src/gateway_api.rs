@@ -27,7 +27,7 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::jobs::{Job, Jobs, State, now_ms};
+use crate::jobs::{Job, Jobs, State};
 use crate::metrics::Metrics;
 use crate::safety::SafetyClient;
 
@@ -105,7 +105,7 @@ async fn submit(
     if !is_topic(&submission.topic) {
         return refuse(StatusCode::BAD_REQUEST, "topic must be job.NAME, of letters, digits, '-' or '_'");
     }
-    let job = Job { id, topic: submission.topic, payload: submission.payload, submitted_ms: now_ms() };
+    let job = Job { id, topic: submission.topic, payload: submission.payload };
     match gateway.accept(&job).await {
         Ok(true) => (StatusCode::ACCEPTED, Json(json!({"id": job.id, "state": State::Pending.name()}))).into_response(),
         Ok(false) => refuse(StatusCode::FORBIDDEN, "the safety kernel denies this topic"),

@@ -30,7 +30,6 @@ pub struct Job {
     pub topic: String,
     #[serde(default)]
     pub payload: serde_json::Value,
-    pub submitted_ms: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
