@@ -1,7 +1,7 @@
 //! Accesses files on a PersistentVolumeClaim through a short-lived agent pod. The pod is deleted after one command,
 //! because most PVCs can be mounted on only one node at a time, and the system under test will need the PVC again.
 
-use crate::access::{Access, RUN_LABEL, error_message};
+use crate::access::{Access, RUN_LABEL, WithApiContext, unless_missing};
 use crate::exec::{self, ContainerRef};
 use crate::own_pods::{self, Namespaces};
 use crate::progress::Logged;
@@ -112,12 +112,7 @@ impl Pvc {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
         let doing = || format!("cannot remove {name}");
         let Some(pod) = api.get_opt(name).await.with_context(doing)? else { return Ok(()) };
-        match api.delete(name, &DeleteParams::default()).await {
-            Ok(_) => {}
-            // The pod was already terminating, and is gone now.
-            Err(kube::Error::Api(status)) if status.code == 404 => return Ok(()),
-            Err(error) => return Err(Error::harness(format!("{}: {}", doing(), error_message(&error)))),
-        }
+        unless_missing(api.delete(name, &DeleteParams::default()).await).with_api_context(doing)?;
         let uid = pod.uid().unwrap_or_default();
         match tokio::time::timeout(GONE_WITHIN, await_condition(api, name, is_deleted(&uid))).await {
             Ok(gone) => gone.map(drop).with_context(doing),

@@ -179,13 +179,6 @@ pub struct Passed {
     checks: usize,
 }
 
-impl Passed {
-    /// How many checks passed.
-    pub fn checks(&self) -> usize {
-        self.checks
-    }
-}
-
 /// A scenario's verdict.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

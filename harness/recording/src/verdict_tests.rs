@@ -101,7 +101,7 @@ fn an_unconfirmed_promise_counts_for_nothing_whatever_was_seen() {
             let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
             assert_eq!(verdict.word(), word, "{confirmed:?} with an unconfirmed one that is {seen:?}");
             if let Verdict::Passed(passed) = verdict {
-                assert_eq!(passed.checks(), confirmed.len());
+                assert_eq!(passed.checks, confirmed.len());
             }
         }
     }

@@ -12,7 +12,6 @@ use gauntlet_manifests::custom::open_definition;
 use gauntlet_manifests::is_of_kubernetes;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, PostParams};
-use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

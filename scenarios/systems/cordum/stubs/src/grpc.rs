@@ -4,20 +4,15 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use futures::StreamExt;
+use anyhow::Result;
+use axum::serve::ListenerExt;
 use gauntlet_agent::http_server;
 use tonic::service::Routes;
-use tonic::transport::Server;
-use tonic::transport::server::TcpIncoming;
 use tonic_health::ServingStatus;
 use tonic_health::server::{HealthReporter, health_reporter};
 
 use crate::common::Common;
 use crate::health::Health;
-
-/// How long open calls may take to finish after the server stops; a health watch never finishes.
-const FINISH: Duration = Duration::from_secs(3);
 
 /// Serves `grpc.health.v1.Health` and the services that `add` registers, until `common.stop` is cancelled.
 ///
@@ -26,20 +21,13 @@ const FINISH: Duration = Duration::from_secs(3);
 pub async fn serve(common: &Common, address: SocketAddr, add: impl FnOnce(Routes) -> Routes) -> Result<()> {
     let (reporter, health) = health_reporter();
     tokio::spawn(follow(common.health.clone(), reporter));
-    let incoming = TcpIncoming::from(http_server::bind(address).await?).with_nodelay(Some(true));
-    let incoming = incoming.inspect(|_| common.last_client.arrived());
+    let last_client = common.last_client.clone();
+    let listener = http_server::bind(address).await?.tap_io(move |stream| {
+        last_client.arrived();
+        stream.set_nodelay(true).ok();
+    });
     tracing::info!(%address, "serving gRPC");
-    let served = Server::builder()
-        .add_routes(add(Routes::new(health)))
-        .serve_with_incoming_shutdown(incoming, common.stop.clone().cancelled_owned());
-    let too_late = async {
-        common.stop.cancelled().await;
-        tokio::time::sleep(FINISH).await;
-    };
-    tokio::select! {
-        ended = served => ended.with_context(|| format!("gRPC could not be served on {address}")),
-        () = too_late => Ok(()),
-    }
+    http_server::serve(listener, add(Routes::new(health)).into_axum_router(), common.stop.clone()).await
 }
 
 /// Mirrors `/health` to the gRPC health service.
