@@ -276,7 +276,7 @@ mod tests {
 
     #[test]
     fn workers_outnumber_the_processors_only_once_the_load_of_writers_was_seen() {
-        let capacity = Capacity::new(&Schedule { parallel: 8, adapts: true, first: vec![] }, true);
+        let capacity = Capacity::new(&Schedule { parallel: 8, adapts: true, ..Schedule::default() }, true);
         assert!(capacity.has_reserve(capacity.processors - 1) && !capacity.has_reserve(capacity.processors));
         capacity.load_was_seen();
         assert!(capacity.has_reserve(capacity.processors));
@@ -284,7 +284,7 @@ mod tests {
 
     #[tokio::test]
     async fn after_a_shrink_even_the_first_worker_leaves_until_there_is_room() {
-        let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, first: vec![] }, false);
+        let capacity = Capacity::new(&Schedule { parallel: 2, adapts: false, ..Schedule::default() }, false);
         let first = capacity.admit(true, || true).await;
         let second = capacity.admit(false, || true).await;
         capacity.shrink();

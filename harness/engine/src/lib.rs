@@ -36,9 +36,10 @@
 //! - `containers`: terminations and restarts of containers; `killed`: why a container was killed
 //! -  `untested`: subjects that cannot be tested
 //! - `coverage`: what a scenario has tested of each workload
-//! - `options`: the configuration of a run; `timeout`: its time limit
+//! - `options`: the configuration of a run; `timeout`: its time limit; [`budget`]: what fits into a given time
 //! - `shared`: what the workers of a run share
 
+pub mod budget;
 pub mod bus;
 mod capacity;
 pub mod clean;

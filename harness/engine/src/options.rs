@@ -68,4 +68,6 @@ pub struct Schedule {
     pub adapts: bool,
     /// Groups of scenarios, by name, that run before the others.
     pub first: Vec<BTreeSet<String>>,
+    /// When the user's budget is spent.
+    pub until: Option<std::time::Instant>,
 }

@@ -68,7 +68,7 @@ impl Planned {
         let plans = system.overlay_contract().and_then(|deployment| self.scenario.plan(deployment).ok());
         let subjects = plans.map_or(0, |plans| plans.iter().filter(|plan| plan.obstacle().is_none()).count());
         let start = if self.cluster(system) == ClusterNeed::Shared { Duration::ZERO } else { USUAL_START };
-        Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
+        Some(info.expected.0 * u32::try_from(subjects.max(1)).unwrap_or(1) + start)
     }
 
     /// The cluster that the scenario needs for the system.

@@ -1,5 +1,6 @@
 //! What the workers of a run share: the releases, the queue of scenarios and the verdicts so far.
 
+use crate::budget::Spent;
 use crate::bus::Emitter;
 use crate::capacity::Capacity;
 use crate::context::controls::Controls;
@@ -18,7 +19,7 @@ use gauntlet_recording::cause::Explanation;
 use gauntlet_recording::run::judged_nothing;
 use parking_lot::Mutex;
 use std::ops::Range;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use gauntlet_findings::{Error, ExitCode};
 use gauntlet_model::Capability;
@@ -73,6 +74,21 @@ impl Shared {
             true => !queue.is_empty(),
             false => queue.iter().map(|queued| queued.expected).sum::<Duration>() >= plan::USUAL_START,
         }
+    }
+
+    /// Whether the scenario would end after the user's budget. Smoke tests always run, since they report why a
+    /// deployment does not start.
+    pub fn is_over_budget(&self, queued: Queued) -> bool {
+        let Some(until) = self.options.schedule.until else { return false };
+        let ends = Instant::now() + self.state.lock().spent.estimate(queued.expected);
+        ends > until && !queued.expected.is_zero() && !self.planned(queued).scenario.info().is_smoke_test
+    }
+
+    /// Notes how long an experiment has taken.
+    pub fn spend(&self, queued: Queued, took: Duration) {
+        let spent = &mut self.state.lock().spent;
+        spent.expected += queued.expected;
+        spent.measured += took;
     }
 
     /// Sets a scenario aside until the others are done.
@@ -262,6 +278,7 @@ impl Shared {
 pub(crate) struct State {
     queue: Vec<Queued>,
     postponed: Vec<Queued>,
+    spent: Spent,
     workers: usize,
     abandoned: CancellationToken,
     /// For each repetition, the clients that have already passed a control.

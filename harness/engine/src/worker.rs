@@ -88,6 +88,9 @@ impl Worker<'_> {
         if finish_if_unneeded(shared, planned) {
             return;
         }
+        if shared.is_over_budget(queued) {
+            return finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::OverBudget });
+        }
         let installed = self.installed(planned).await;
         let objects = installed.as_deref().unwrap_or(&shared.rendered[..]);
         if let Some(checks) = shared.check_manifests(planned, objects).await {
@@ -528,6 +531,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     };
     if !ctx.fault_intervals().is_empty() {
         shared.capacity.load_was_seen();
+        shared.spend(queued, started.elapsed());
     }
     let is_stopped = result.is_err() && shared.stopped.is_cancelled();
     if result.is_err() && !is_stopped && !shared.interrupted.is_cancelled() && has_open_faults(shared, &deployed) {

@@ -243,6 +243,8 @@ pub enum SkipReason {
     Stopped,
     /// The deployment did not start; the first scenario's result has the details.
     NotStarted,
+    /// The scenario would not have ended within the time of `--budget`.
+    OverBudget,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

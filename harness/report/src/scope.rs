@@ -77,6 +77,7 @@ fn not_run(run: &RunModel) -> Option<String> {
         (run.unjudged().len(), "the run ended early"),
         (skipped_as(SkipReason::NotStarted), "the deployment does not come up"),
         (skipped_as(SkipReason::Stopped), "the run stopped at the first scenario that did not pass"),
+        (skipped_as(SkipReason::OverBudget), "--budget left no time"),
     ];
     if run.interrupted {
         Some("the run was interrupted".to_owned())

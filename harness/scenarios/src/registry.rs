@@ -29,6 +29,23 @@ const INSPECTIONS: &[&dyn Scenario] = &[
     &network::NetworkMatrix,
 ];
 
+/// The scenarios on which `--budget` is spent first: what happens to every deployment in each release, then the loss of
+/// data, then rarer faults.
+pub const MOST_TELLING: [&str; 12] = [
+    "release.upgrade",
+    "release.restart",
+    "pod.kill",
+    "redis.failover",
+    "postgres.failover",
+    "nats.peer-loss",
+    "etcd.member-loss",
+    "backup.jobs",
+    "drain.nodes",
+    "network.matrix",
+    "dependency.outage",
+    "node.loss",
+];
+
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
     let as_scenarios =
@@ -112,6 +129,12 @@ mod tests {
             let found = plan::needs(&planned, contract.for_overlay(None).unwrap());
             assert_eq!(found, needs.iter().copied().collect(), "{system} {filter}");
         }
+    }
+
+    #[test]
+    fn the_most_telling_scenarios_exist() {
+        let names: Vec<&str> = all().iter().map(|scenario| scenario.info().name).collect();
+        assert!(MOST_TELLING.iter().all(|name| names.contains(name)));
     }
 
     /// Every promise needs a scenario that checks it. If the promise was not checked, reports name that scenario to

@@ -116,7 +116,7 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true)]
     pub exact: bool,
 
-    /// List the selected scenarios without running them
+    /// List the selected scenarios without running them; with --verbose, also their expected times
     #[arg(long, conflicts_with_all = ["junit", "timeout"], hide_short_help = true)]
     pub list: bool,
 
@@ -128,6 +128,13 @@ pub struct RunArgs {
         hide_short_help = true
     )]
     pub repeat: Option<u32>,
+
+    /// Run only the most telling scenarios that fit into this time, such as 5m
+    ///
+    /// A scenario begins only if it is expected to end in time, and the result names those that were left out. The
+    /// smoke tests always run. For a hard limit, add --timeout.
+    #[arg(long, value_parser = span, value_name = "DURATION", hide_short_help = true)]
+    pub budget: Option<HumanDuration>,
 
     /// Stop the run after this time, such as 30m
     ///

@@ -11,8 +11,9 @@ use gauntlet_findings::duration::HumanDuration;
 type IsGiven = fn(&RunArgs) -> bool;
 
 /// The options that only `run` has, by their ids. `--schedule` implies `--only`, and so comes before it.
-const RUN_ONLY_OPTIONS: [(&str, IsGiven); 14] = [
+const RUN_ONLY_OPTIONS: [(&str, IsGiven); 15] = [
     ("allow_empty", |run| run.allow_empty),
+    ("budget", |run| run.budget.is_some()),
     ("exact", |run| run.exact),
     ("fail_fast", |run| run.fail_fast),
     ("from", |run| run.from.is_some()),

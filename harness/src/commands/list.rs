@@ -13,6 +13,9 @@ use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
 use serde_json::{Value, json};
 
+/// A bundled system, and its name.
+type Bundled = (Result<systems::Found, Error>, String);
+
 /// # Errors
 /// The system does not exist.
 pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
@@ -21,20 +24,22 @@ pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
         print_json(|| json!({"built_in_checks": Vec::from_iter(built_in_check::ALL.into_iter().map(check_as_json))}));
         return Ok(ExitCode::Passed);
     }
+    let load = |name: String| (systems::load(&name, &registry::sections()), name);
+    let bundled: Vec<Bundled> = systems::names()?.into_iter().map(load).collect();
     let scenarios = match &arguments.system {
         Some(system) => list_system(system).await?,
-        None => list_all()?,
+        None => list_all(&bundled),
     };
     print_line("\nsystems:");
-    let systems: Vec<Value> = systems::names()?.iter().map(|name| list_overlays(name)).collect();
+    let systems: Vec<Value> = bundled.iter().map(list_overlays).collect();
     print_line("\nto list the checks that apply to every deployment: gauntlet list --built-in-checks");
     print_json(|| json!({"scenarios": scenarios, "systems": systems}));
     Ok(ExitCode::Passed)
 }
 
 /// Prints a bundled system with its overlays, and returns the same as JSON.
-fn list_overlays(name: &str) -> Value {
-    match systems::load(name, &registry::sections()) {
+fn list_overlays((loaded, name): &Bundled) -> Value {
+    match loaded {
         Ok(found) => {
             let overlays: Vec<&str> = found.contract.overlays.keys().map(String::as_str).collect();
             print_line(format!("  {name:20} overlays: {}", overlays.join(", ")));
@@ -83,11 +88,8 @@ async fn list_system(system: &str) -> Result<Vec<Value>, Error> {
 }
 
 /// Prints each scenario with the bundled systems to which it applies in at least one overlay. Returns the same as JSON.
-fn list_all() -> Result<Vec<Value>, Error> {
-    let systems: Vec<_> = systems::names()?
-        .into_iter()
-        .filter_map(|name| Some((systems::load(&name, &gauntlet_scenarios::registry::sections()).ok()?, name)))
-        .collect();
+fn list_all(bundled: &[Bundled]) -> Vec<Value> {
+    let systems: Vec<_> = bundled.iter().filter_map(|(loaded, name)| Some((loaded.as_ref().ok()?, name))).collect();
     print_line("scenarios:");
     let mut listed = Vec::new();
     for scenario in registry::all() {
@@ -107,11 +109,11 @@ fn list_all() -> Result<Vec<Value>, Error> {
         };
         print_line(format!("  {:22} {}\n  {:22} for {applies_to}", info.name, info.summary, ""));
         listed.push(json!({
-            "name": info.name,
-            "summary": info.summary,
-            "needs_contract": info.needs_contract,
-            "systems": names,
+                    "name": info.name,
+                    "summary": info.summary,
+                    "needs_contract": info.needs_contract,
+                    "systems": names,
         }));
     }
-    Ok(listed)
+    listed
 }

@@ -16,6 +16,7 @@ use gauntlet_scenarios::experiments::search::{Search, Settings};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 findings! {
     LongScenarios { scenarios: Vec<String> } = "long-scenarios"
@@ -97,12 +98,12 @@ impl RunPlan {
     }
 }
 
-/// The names of the scenarios that a run would start. A scenario may still be skipped if the cluster lacks a
-/// capability.
+/// The names of the scenarios that a run would start, each with its usual time. A scenario may still be skipped if the
+/// cluster lacks a capability, or if earlier ones take more of the budget than usual.
 ///
 /// # Errors
 /// The input is invalid.
-pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
+pub async fn list(arguments: &RunArgs) -> Result<Vec<(String, Duration)>, Error> {
     // `--list` creates no cluster provider, so plan as for an embedded cluster, whose nodes do not pull images.
     let plan = RunPlan::new(arguments, None, false).await?;
     plan.system
@@ -110,7 +111,22 @@ pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
         .iter()
         .filter(|remark| remark.is::<ApplicationsDeployed>())
         .for_each(|remark| notice(remark.message.clone()));
-    Ok(plan.applying().map(Planned::name).collect())
+    let mut timed: Vec<(&Planned, Duration)> =
+        plan.scenarios.iter().filter_map(|planned| Some((planned, planned.expected(&plan.system)?))).collect();
+    if let Some(budget) = arguments.budget {
+        let order = schedule::by_value(&plan.scenarios, &plan.system);
+        timed.sort_by_key(|(planned, _)| {
+            let info = planned.scenario.info();
+            (planned.repetition, !info.is_smoke_test, order.iter().position(|name| *name == info.name))
+        });
+        let mut spent = plan::USUAL_START;
+        timed.retain(|(planned, time)| {
+            let fits = spent + *time <= budget.0 || planned.scenario.info().is_smoke_test;
+            spent += if fits { *time } else { Duration::ZERO };
+            fits
+        });
+    }
+    Ok(timed.into_iter().map(|(planned, time)| (planned.name(), time)).collect())
 }
 
 /// The built-in scenarios and the user's `tests` that the options select.

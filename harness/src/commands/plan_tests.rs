@@ -189,7 +189,12 @@ impl Sample {
                 );
             }
             let listed = Box::pin(super::plan::list(&arguments(&command))).await.unwrap();
-            assert_eq!(BTreeSet::from_iter(listed), runs, "{}: {command}", self.origin.display());
+            assert_eq!(
+                BTreeSet::from_iter(listed.into_iter().map(|(name, _)| name)),
+                runs,
+                "{}: {command}",
+                self.origin.display()
+            );
         }
     }
 }

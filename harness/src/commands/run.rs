@@ -9,9 +9,11 @@ use crate::console::{print_json, print_line};
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_engine::directory::Directory;
+use gauntlet_engine::plan::USUAL_START;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
 use gauntlet_engine::{Options, RerunCommand, Timeout, run as engine_run};
+use gauntlet_findings::duration::HumanDuration;
 use gauntlet_findings::{Error, ExitCode};
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_recording::shard::Whole;
@@ -25,6 +27,7 @@ use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Runs the selected scenarios, or a search if `search` is given. With `--events`, an error is also written to the
 /// event stream.
@@ -46,9 +49,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let wanted_versions = arguments.kind.versions()?;
     arguments.chart.kube_version = wanted_versions.first().map(Kubernetes::to_string);
     if arguments.list {
-        let names = list(&arguments).await?;
-        names.iter().for_each(print_line);
-        print_json(|| serde_json::json!({"scenarios": names}));
+        print_plan(&list(&arguments).await?, verbose);
         return Ok(ExitCode::Passed);
     }
     let provider = providers::choose(&arguments.cluster, Some(&arguments))?;
@@ -140,6 +141,17 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         state_dir: gauntlet_provider_embedded::default_state_dir(),
     };
     engine_run(options, vec![Box::new(reporters)], interrupted).await
+}
+
+fn print_plan(scenarios: &[(String, Duration)], verbose: bool) {
+    for (name, time) in scenarios {
+        print_line(if verbose { format!("{name:28} {}", HumanDuration(*time)) } else { name.clone() });
+    }
+    if verbose {
+        let total = scenarios.iter().map(|(_, time)| *time).sum::<Duration>() + USUAL_START;
+        print_line(format!("\nabout {} on one cluster, with its start", HumanDuration(total)));
+    }
+    print_json(|| serde_json::json!({"scenarios": Vec::from_iter(scenarios.iter().map(|(name, _)| name))}));
 }
 
 /// Teaches a redactor the objects of the charts of both releases, and the arguments of `--set` and `--from-set`.

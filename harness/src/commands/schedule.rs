@@ -2,15 +2,17 @@
 
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_cluster::Provider;
-use gauntlet_engine::plan::Planned;
+use gauntlet_engine::plan::{Planned, without_repeats};
 use gauntlet_engine::system::System;
-use gauntlet_engine::{Schedule, bus};
+use gauntlet_engine::{Schedule, budget, bus};
 use gauntlet_findings::Error;
 use gauntlet_recording::Verdict;
 use gauntlet_recording::shard::Shard;
 use gauntlet_report::RunModel;
+use gauntlet_scenarios::registry;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 /// The number of recent reports in which to look for the last run of the same system and overlay.
 const SEARCHED: usize = 5;
@@ -40,8 +42,18 @@ pub fn schedule(
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
     let smoke_tests = planned.iter().map(|planned| planned.scenario.info()).filter(|info| info.is_smoke_test);
     let failed = if planned.len() > 1 { failed_last_time(&arguments.report, system) } else { BTreeSet::new() };
-    let first = vec![failed, smoke_tests.map(|info| info.name.to_owned()).collect()];
-    Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
+    let mut first = vec![failed, smoke_tests.map(|info| info.name.to_owned()).collect()];
+    if arguments.budget.is_some() {
+        first.extend(by_value(planned, system).into_iter().map(|name| [name.to_owned()].into()));
+    }
+    let until = arguments.budget.and_then(|budget| Instant::now().checked_add(budget.0));
+    Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first, until })
+}
+
+/// The names of the scenarios that apply, in the order in which a budget is spent on them.
+pub fn by_value(planned: &[Planned], system: &System) -> Vec<&'static str> {
+    let applying = without_repeats(planned).into_iter().filter(|planned| planned.applies(system).is_ok());
+    budget::by_value(applying.map(|planned| planned.scenario.info().name).collect(), &registry::MOST_TELLING)
 }
 
 /// The scenarios that failed in the latest run of this overlay in `reports`. They only affect the order, so an

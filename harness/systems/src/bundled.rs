@@ -1,7 +1,6 @@
 //! The bundled systems are embedded in the binary. kustomize and Helm need real files, so each version of the systems
 //! is unpacked once into the user's cache.
 
-use parking_lot::Mutex;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,8 +14,6 @@ static CONTENTS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/contents.defl
 /// Writes the bundled systems below `cache` and returns their directory. Unchanged files are not rewritten, so that
 /// concurrent processes do not interfere.
 pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _unpacking = ONE_AT_A_TIME.lock();
     let mut hasher = DefaultHasher::new();
     (FILES, CONTENTS).hash(&mut hasher);
     // The hash only names the directory: file contents are still compared.

@@ -32,6 +32,11 @@ pub struct Found {
 
 /// The directory of the bundled systems.
 fn directory() -> Result<PathBuf, Error> {
+    static DIRECTORY: LazyLock<Result<PathBuf, Error>> = LazyLock::new(find_or_unpack);
+    DIRECTORY.clone()
+}
+
+fn find_or_unpack() -> Result<PathBuf, Error> {
     if let Some(directory) = std::env::current_exe().ok().and_then(|program| in_checkout(&program)) {
         return Ok(directory);
     }

@@ -74,10 +74,17 @@ fn a_run_that_times_out_is_inconclusive_and_leaves_only_its_reports() {
     host::assert_nothing_is_left(&place.path("state"), document["id"].as_str().unwrap(), std::time::Duration::ZERO);
 }
 
+fn a_budget_that_leaves_everything_out_is_no_pass() {
+    live_test::require_root();
+    let document = document(&Place::new(), "run guestbook --skip deployment --budget 1s -o json", 3);
+    assert!(document["scenarios"].to_string().contains("would not have ended within --budget"), "{document}");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
         a_run_that_times_out_is_inconclusive_and_leaves_only_its_reports,
+        a_budget_that_leaves_everything_out_is_no_pass,
         commands_print_one_json_document_also_for_an_error,
         a_run_and_its_merged_shards_give_json_and_junit,
         an_unwritable_junit_file_is_refused_before_the_run_starts,

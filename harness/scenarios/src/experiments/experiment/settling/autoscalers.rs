@@ -16,8 +16,8 @@ use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscalerStatus;
 use parking_lot::Mutex;
 use std::time::Duration;
 
-/// The samples of one level show a decision or its time limit long before this.
-const SAMPLED_WITHIN: Duration = Duration::from_secs(600);
+/// The samples of one level show a decision or its time limit before this.
+const SAMPLED_WITHIN: Duration = Duration::from_secs(150);
 
 pub(super) async fn settle(stage: Stage<'_>, fault: &InjectedFault) -> Result<(), Error> {
     let before = stage.read(|reader| reader.before().clone());
