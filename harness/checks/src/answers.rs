@@ -7,7 +7,7 @@ use gauntlet_findings::duration::micros;
 use gauntlet_findings::finding::{AsExpected, Finding, RequestFailed};
 use gauntlet_findings::words::milliseconds;
 use gauntlet_findings::{Outcome, findings};
-use gauntlet_histories::checkers::{Shortfall, TimeWindow};
+use gauntlet_histories::checkers::Shortfall;
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Reply};
 use gauntlet_model::contract::objective::CLIENTS_WAIT;
 use gauntlet_recording::check::{Check, CheckResult};
@@ -33,6 +33,9 @@ findings! {
 /// The pause between the requests of one worker. Each Service gets two workers that send ten requests a second each,
 /// which is enough to detect a 1% failure rate.
 pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
+
+/// The rate of both workers together.
+pub const REQUESTS_PER_SECOND: u32 = 2 * 1000 / PAUSE_OF_REQUESTS_MS as u32;
 
 /// Only the last requests decide whether a Service responds, and this is their number. During earlier requests, a
 /// program without a readiness probe may still have been starting.
@@ -98,26 +101,6 @@ impl Answers {
     }
 }
 
-/// The requests to one endpoint in a period with faults.
-#[derive(Serialize, Deserialize)]
-pub struct LateRequests {
-    pub check: Check,
-    pub client: String,
-    pub endpoint: String,
-    pub window: TimeWindow,
-    pub requests_per_second: Option<u32>,
-}
-
-impl LateRequests {
-    /// An inconclusive result if a busy machine explains the failed requests, so that no limit can be checked.
-    pub fn check(&self, history: Option<&History>) -> Option<CheckResult> {
-        let group = Some(OperationGroup::Service(self.endpoint.clone()));
-        let is_selected = |attempt: &&Attempt| attempt.group == group && self.window.contains(attempt.invoked.wall_us);
-        let slowness = why_late(history?.attempts.iter().filter(is_selected).collect(), self.requests_per_second)?;
-        Some(self.check.inconclusive(slowness))
-    }
-}
-
 /// Returns the HTTP statuses of the replies if all of them are server failures, such as 503. Requests without a
 /// status are ignored.
 fn only_server_failures<'h>(replies: impl Iterator<Item = Option<&'h Reply>>) -> Option<BTreeSet<u16>> {
@@ -164,11 +147,10 @@ fn slowness(
     failed_us: impl Iterator<Item = u64>,
     requests_per_second: Option<u32>,
 ) -> Option<Finding> {
-    // The default interval is half of the pause, because two workers send requests. The client is never expected to be
-    // faster than that, even if the contract sets a higher rate: it cannot keep up such a rate while requests hang.
-    let default_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
-    let configured_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
-    let intended_us = configured_us.unwrap_or(default_us).max(default_us);
+    // The client is never expected to exceed its default rate, even if the contract sets a higher one: it cannot keep
+    // up such a rate while requests hang.
+    let rate = requests_per_second.filter(|rate| (1..REQUESTS_PER_SECOND).contains(rate));
+    let intended_us = 1_000_000 / u64::from(rate.unwrap_or(REQUESTS_PER_SECOND));
     let last_us = *begun_us.iter().max()?;
     let interval_us = |from_us: u64, to_us: u64| {
         let requests = begun_us.iter().filter(|at_us| (from_us..to_us).contains(at_us)).count();

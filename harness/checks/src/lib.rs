@@ -103,7 +103,6 @@ saved::check_inputs! {
     returned::Returned = "returned", history;
     recovery::Recovery = "recovery", history;
     answers::Answers = "answers", history;
-    answers::LateRequests = "late-requests", history;
     new_jobs::NewJobs = "new-jobs", history;
     jobs_done::JobsDone = "jobs-done", history;
     serving::AlwaysAPod = "always-a-pod", alone;

@@ -2,6 +2,7 @@
 
 use super::Judgement;
 use super::outages::{PAUSE_US, StoreOutages, Tolerable, ToleratedOutage, is_lost_together};
+use crate::answers::why_late;
 use crate::input::{Failures, Latency, Unavailability};
 use gauntlet_findings::words::seconds;
 use gauntlet_findings::{Finding, Outcome, findings};
@@ -59,6 +60,9 @@ pub struct Demand {
     /// As in [`Unavailability`].
     pub pods: Vec<PodAddress>,
     pub depends_on: Vec<String>,
+    /// The client's intended rate of requests, if falling behind it shows that the machine is too busy.
+    #[serde(default)]
+    pub requests_per_second: Option<u32>,
 }
 
 /// A limit, with the kinds of outage during which it does not apply.
@@ -105,7 +109,18 @@ impl Demand {
             };
             results.push(unless_tolerated(latency.check(history), &latency.tolerated));
         }
+        // A limit that holds on a busy machine holds on an idle one too.
+        let Some(slowness) = history.and_then(|history| self.why_late(history)) else { return results };
+        for result in results.iter_mut().filter(|result| result.is_failed()) {
+            *result = result.check.inconclusive(slowness.clone());
+        }
         results
+    }
+
+    fn why_late(&self, history: &History) -> Option<Finding> {
+        let rate = self.requests_per_second?;
+        let in_window = history.attempts.iter().filter(|attempt| self.window.contains(attempt.invoked.wall_us));
+        why_late(in_window.filter(|attempt| attempt.group == self.group).collect(), Some(rate))
     }
 
     fn tolerated_outages<'j>(

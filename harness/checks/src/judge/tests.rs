@@ -306,6 +306,7 @@ fn judgement(server: &str, tolerable: Tolerable, fault: FaultInterval) -> Judgem
         p99_us: None,
         pods: vec![],
         depends_on: vec![],
+        requests_per_second: None,
     };
     let workloads = roles.map(|(key, role)| (key.to_owned(), role)).into();
     Judgement { faults: vec![fault], workloads, demands: vec![demand], ..Judgement::default() }
@@ -314,6 +315,23 @@ fn judgement(server: &str, tolerable: Tolerable, fault: FaultInterval) -> Judgem
 fn requests(server: &str, tolerable: Tolerable, fault: FaultInterval, failed: Range<u64>) -> Vec<CheckResult> {
     let history = history(failed, 0..0);
     judgement(server, tolerable, fault).check(|_| Some(&history))
+}
+
+#[test]
+fn a_client_that_falls_behind_makes_only_a_failure_inconclusive() {
+    // The client sends one request a second, and one of them times out.
+    let mut history = history(150..151, 0..0);
+    history.attempts[150].completed = history.attempts[153].completed;
+    for (rate, percent, expected) in
+        [(20, 1.0, Outcome::Passed), (20, 0.0, Outcome::Inconclusive), (1, 0.0, Outcome::Failed)]
+    {
+        let mut judgement = judgement("web", Tolerable::Nothing, fault("web", Stopped, 1, 3));
+        judgement.demands[0].requests_per_second = Some(rate);
+        judgement.demands[0].failed_percent = Some(Limit { at_most: percent, tolerable: Tolerable::Nothing });
+        judgement.demands[0].group.clone_from(&history.attempts[0].group);
+        let outcomes: Vec<Outcome> = judgement.check(|_| Some(&history)).iter().map(|result| result.outcome).collect();
+        assert_eq!(outcomes, [Outcome::Passed, expected], "{rate} {percent}");
+    }
 }
 
 #[test]

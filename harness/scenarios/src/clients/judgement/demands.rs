@@ -6,8 +6,8 @@ use super::servers;
 use crate::clients::checks::SHORTEST_LIMIT;
 use crate::clients::client::SERVICES;
 use crate::clients::period::{BETWEEN_FAULTS, Period, StatedLimits};
-use crate::clients::{Client, Fleet, Histories, allowance};
-use gauntlet_checks::answers::LateRequests;
+use crate::clients::{Client, Fleet, allowance};
+use gauntlet_checks::answers::REQUESTS_PER_SECOND;
 use gauntlet_checks::judge::{Demand, Limit, Tolerable, UNAVAILABILITY};
 use gauntlet_checks::kinds::ALWAYS_A_POD;
 use gauntlet_checks::serving::AlwaysAPod;
@@ -48,16 +48,16 @@ pub(super) struct Part<'a> {
 
 impl Part<'_> {
     /// The limits to check: one demand for each client that writes data, and one for each endpoint.
-    pub fn demands(&self, fleet: &Fleet<'_>, histories: &Histories) -> Vec<Demand> {
+    pub fn demands(&self, fleet: &Fleet<'_>) -> Vec<Demand> {
         let ctx = fleet.ctx;
         let stores = fleet.clients().into_iter().filter(|client| client.store().is_some_and(has_data));
         let stores: Vec<String> = stores.map(|client| client.name().to_owned()).collect();
         let mut demands = Vec::new();
         for &client in &fleet.clients() {
             match client {
-                Client::Services => demands.extend(
-                    fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),
-                ),
+                Client::Services => {
+                    demands.extend(fleet.endpoints().iter().map(|endpoint| self.for_endpoint(ctx, endpoint)))
+                }
                 // This store keeps no data (for example, NATS without JetStream). It may drop messages during a fault,
                 // so it gets no demand.
                 Client::Store(store) if !has_data(store) => {}
@@ -114,6 +114,7 @@ impl Part<'_> {
             p99_us: None,
             pods: vec![],
             depends_on: vec![],
+            requests_per_second: None,
         }
     }
 
@@ -155,8 +156,7 @@ impl Part<'_> {
         demand
     }
 
-    /// The demand for an endpoint. Returns `None`, after recording a result, if the machine was too busy to measure it.
-    fn for_endpoint(&self, ctx: &InspectionContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
+    fn for_endpoint(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Demand {
         let is_replicated = endpoint.replicas > 1;
         let tolerable = match is_replicated {
             false => Tolerable::LossOfMember,
@@ -183,17 +183,8 @@ impl Part<'_> {
         // Late requests usually mean that the machine is too busy to measure. But a fault that impairs the server, for
         // example by delaying its traffic, makes requests late too, so that conclusion is not drawn during such a
         // fault.
-        let is_impaired = self.impacts().contains(&Impact::Impaired);
-        let late = LateRequests {
-            check: demand.check.clone(),
-            client: SERVICES.to_owned(),
-            endpoint: endpoint.name.clone(),
-            window: self.window,
-            requests_per_second: endpoint.requests_per_second,
-        };
-        if !is_impaired && late.check(histories.get(SERVICES)).is_some() {
-            histories.check(ctx, late);
-            return None;
+        if !self.impacts().contains(&Impact::Impaired) {
+            demand.requests_per_second = Some(endpoint.requests_per_second.unwrap_or(REQUESTS_PER_SECOND));
         }
         let objective = ctx.overlay_contract().serving(endpoint);
         let stated = |time: Duration| Limit { at_most: micros(time), tolerable: Tolerable::Impairment };
@@ -208,7 +199,7 @@ impl Part<'_> {
         let p99 = objective.and_then(|serving| serving.planned.p99).filter(|_| self.is_planned());
         demand.p99_us = p99.map(|limit| stated(limit.0));
         demand.failed_percent = self.failed_requests_limit(ctx, endpoint);
-        Some(demand)
+        demand
     }
 
     fn failed_requests_limit(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Option<Limit<f64>> {

@@ -52,7 +52,7 @@ impl Fleet<'_> {
             judgement.workloads = servers::roles(ctx).await;
             judgement.completions = data::completions(ctx, &self.clients());
             let parts = self.disturbed_parts(&periods, &judgement.faults);
-            judgement.demands = parts.iter().flat_map(|part| part.demands(self, histories)).collect();
+            judgement.demands = parts.iter().flat_map(|part| part.demands(self)).collect();
             judgement.demands.iter().for_each(|demand| measurements::report(ctx, histories, demand));
         }
         if !ctx.judges_availability() {
