@@ -1,9 +1,10 @@
 //! The one-line verdict of a run, with the counts of results and of untested parts.
 
-use crate::coverage;
 use crate::model::RunModel;
+use crate::{coverage, scope};
 use gauntlet_findings::words::plural;
 use gauntlet_findings::{ExitCode, Outcome};
+use gauntlet_recording::verdict::SkipReason;
 
 /// The last line of a run's summary, such as `PASSED: 5 passed, 1 expected failure, 2 parts not tested`.
 pub fn line(run: &RunModel) -> String {
@@ -14,8 +15,10 @@ pub fn line(run: &RunModel) -> String {
         (count, format!("{count} {word}{suffix}"))
     });
     let untested = coverage::gaps(run).len();
+    let over_budget = scope::skipped(run, |reason| *reason == SkipReason::OverBudget);
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let other_counts = [
+        (over_budget, format!("{over_budget} of them for --budget")),
         counted(run.checks_with(Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
         (untested, format!("{} not tested", plural(untested, "part"))),

@@ -40,7 +40,7 @@ pub fn applicable_count(run: &RunModel) -> usize {
     run.outcomes.len() - skipped(run, |reason| matches!(reason, SkipReason::NotApplicable { .. }))
 }
 
-fn skipped(run: &RunModel, predicate: impl Fn(&SkipReason) -> bool) -> usize {
+pub(crate) fn skipped(run: &RunModel, predicate: impl Fn(&SkipReason) -> bool) -> usize {
     run.outcomes
         .iter()
         .filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if predicate(reason)))

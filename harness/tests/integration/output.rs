@@ -76,8 +76,8 @@ fn a_run_that_times_out_is_inconclusive_and_leaves_only_its_reports() {
 
 fn a_budget_that_leaves_everything_out_is_no_pass() {
     live_test::require_root();
-    let document = document(&Place::new(), "run guestbook --skip deployment --budget 1s -o json", 3);
-    assert!(document["scenarios"].to_string().contains("would not have ended within --budget"), "{document}");
+    let ended = Place::new().gauntlet(&["run", "guestbook", "--skip", "deployment", "--budget", "1s"]);
+    ended.assert_stdout(3, &["left no time", "of them for --budget"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

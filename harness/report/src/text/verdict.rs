@@ -115,7 +115,7 @@ pub fn skipped(reason: &SkipReason) -> String {
             format!("this cluster does not support `{capability}`: an attempt to use it failed")
         }
         SkipReason::NotStarted => "the deployment does not come up".to_owned(),
-        SkipReason::OverBudget => "it would not have ended within --budget".to_owned(),
+        SkipReason::OverBudget => "--budget left no time".to_owned(),
         SkipReason::Stopped => "the run stopped because an earlier scenario did not pass".to_owned(),
     }
 }
