@@ -46,7 +46,10 @@ pub fn promises<'a>(
     expected: BuiltInCheck,
     direction: &str,
 ) -> Result<Vec<&'a str>, Finding> {
-    promised::has_autoscaler(deployment, &expected)?;
+    let is_promised = deployment.autoscalers().next().is_some() || deployment.expects(&expected);
+    if !is_promised && !deployment.contract.has_autoscalers {
+        return Err(promised::NoAutoscaler.into());
+    }
     let rules =
         deployment.objects().filter(|object| object.scaling_rules(direction).is_some()).map(|object| &object.promise);
     let promises = deployment.autoscalers().map(|autoscaler| autoscaler.promise).chain(rules);

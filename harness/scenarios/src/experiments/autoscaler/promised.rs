@@ -5,15 +5,14 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_faults::autoscaler::Autoscaler;
 use gauntlet_faults::kinds::load::LOADED;
 use gauntlet_findings::built_in_check::{self, BuiltInCheck};
-use gauntlet_findings::{Finding, findings};
+use gauntlet_findings::findings;
 use gauntlet_manifests::{Manifest, Manifests};
-use gauntlet_model::contract::OverlayContract;
 use gauntlet_model::contract::object::ObjectFields;
 use gauntlet_recording::{Check, CheckKind, Subject};
 use serde_json::Value;
 
 findings! {
-    NoAutoscaler = "no-autoscaler" => "it has no HorizontalPodAutoscaler";
+    pub NoAutoscaler = "no-autoscaler" => "it has no HorizontalPodAutoscaler";
 }
 
 /// A check of this autoscaler, under the contract's promise if there is one.
@@ -60,14 +59,6 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInC
             ctx.record_absent(check, NoAutoscaler);
         }
     }
-}
-
-/// Whether the deployment has or promises an autoscaler. The error says why the scenario is skipped.
-pub fn has_autoscaler(deployment: OverlayContract<'_>, expected: &BuiltInCheck) -> Result<(), Finding> {
-    let has_one = deployment.contract.has_autoscalers
-        || deployment.autoscalers().next().is_some()
-        || deployment.expects(expected);
-    has_one.then_some(()).ok_or(Finding::from(NoAutoscaler))
 }
 
 /// The deployed rules, overridden by the promised ones.

@@ -58,8 +58,6 @@ impl State {
 pub struct JobView {
     pub id: String,
     pub state: String,
-    /// Every transition in order: `STATE by INSTANCE at MILLISECONDS`.
-    pub transitions: Vec<String>,
     /// Number of transitions to a terminal state.
     pub ends: u32,
     pub runs: Vec<JobRun>,
@@ -213,7 +211,7 @@ impl Jobs {
         let transitions = Vec::<String>::from_redis_value_ref(log).context("not a job's log")?;
         let runs = runs(&transitions);
         let ends = ends.unwrap_or(0);
-        Ok(state.map(|state| JobView { id: id.into(), state, transitions, ends, runs }))
+        Ok(state.map(|state| JobView { id: id.into(), state, ends, runs }))
     }
 
     fn entry(&self, state: State) -> String {

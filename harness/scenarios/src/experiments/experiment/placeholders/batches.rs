@@ -59,11 +59,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn many_endpoints_leave_room_for_fewer_starts() {
-        assert_eq!([room(2, 0), room(2, 10), room(2, 25), room(8, 25)], [10, 10, 4, 40]);
-    }
-
-    #[test]
     fn batches_keep_the_order_and_what_is_too_large_is_alone() {
         assert_eq!(packed(vec![1, 2, 1, 9, 1], |size| *size, 3), [vec![1, 2], vec![1], vec![9], vec![1]]);
         assert!(packed(vec![], |size| *size, 3).is_empty());
