@@ -8,6 +8,7 @@ use crate::cli::{ChartArgs, KeepClusters, RunArgs};
 use crate::console::{print_json, print_line};
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
+use gauntlet_cluster::notice::notice;
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::plan::USUAL_START;
 use gauntlet_engine::retained::Keep;
@@ -144,12 +145,11 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
 }
 
 fn print_plan(scenarios: &[(String, Duration)], verbose: bool) {
-    for (name, time) in scenarios {
-        print_line(if verbose { format!("{name:28} {}", HumanDuration(*time)) } else { name.clone() });
-    }
+    scenarios.iter().for_each(|(name, _)| print_line(name));
     if verbose {
+        scenarios.iter().for_each(|(name, time)| notice(format!("{:>7} for {name}", HumanDuration(*time).to_string())));
         let total = scenarios.iter().map(|(_, time)| *time).sum::<Duration>() + USUAL_START;
-        print_line(format!("\nabout {} on one cluster, with its start", HumanDuration(total)));
+        notice(format!("about {} on one cluster, with its start", HumanDuration(total)));
     }
     print_json(|| serde_json::json!({"scenarios": Vec::from_iter(scenarios.iter().map(|(name, _)| name))}));
 }
