@@ -109,10 +109,10 @@ fn list_all(bundled: &[Bundled]) -> Vec<Value> {
         };
         print_line(format!("  {:22} {}\n  {:22} for {applies_to}", info.name, info.summary, ""));
         listed.push(json!({
-                    "name": info.name,
-                    "summary": info.summary,
-                    "needs_contract": info.needs_contract,
-                    "systems": names,
+            "name": info.name,
+            "summary": info.summary,
+            "needs_contract": info.needs_contract,
+            "systems": names,
         }));
     }
     listed
